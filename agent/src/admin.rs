@@ -5,7 +5,7 @@ mod dependence;
 mod facts;
 mod restrictions;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::future::ready;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -129,8 +129,14 @@ impl DebugState {
             holder: record.holder.as_ref().map(ToString::to_string),
             copies: record.copies().map(ToString::to_string).collect(),
             scope: record.restriction(),
+            hub_roots: self.hub_roots().unwrap_or_default(),
             hub_error: own.hub_error,
         }
+    }
+
+    fn hub_roots(&self) -> Option<BTreeSet<String>> {
+        let bundle = hub_client::MemberFile::load(&self.data_dir).ok()?.hub_bundle().ok()?;
+        Some(bundle.roots().iter().map(|root| identity::root_hash(root)).collect_tree())
     }
 
     fn source(&self) -> Source {

@@ -33,7 +33,8 @@ impl HubBackup for BackupService {
             true => Source::Stale,
             false => self.node.barrier_for(&caller).await.map(|()| Source::Linearizable)?,
         };
-        let backup = Backup { metadata: self.metadata(source), state: self.node.replica().read(State::clone) };
+        let state = self.node.replica().read(State::clone);
+        let backup = Backup { metadata: self.metadata(source), state, hub_roots: Vec::new() };
         tracing::info!(target: "audit", actor = %caller.id, revision = backup.state.revision(), "taking a backup");
         let file = tokio::task::spawn_blocking(move || backup.encode(identity::sha256)).await;
         let file = file.map_err(|_| Status::internal("the backup could not be encoded"))?;

@@ -33,7 +33,7 @@ pub(crate) fn open_storage(config: &Config) -> Result<OpenedStorage> {
 }
 
 fn restore(config: &Config, file: &[u8]) -> Result<OpenedStorage> {
-    let Backup { metadata, state } = Backup::decode(file, identity::sha256)?;
+    let Backup { metadata, state, .. } = Backup::decode(file, identity::sha256)?;
     check(config, &metadata)?;
     let volume = DataDir(config.data_dir.clone());
     let voters = metadata.nodes.into_iter().map(|(id, node)| (id, hub_node(node, config.location()))).collect_tree();

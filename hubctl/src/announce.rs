@@ -1,114 +1,101 @@
-//! Says on standard error which mesh a command is about to change.
-//!
-//! The line comes from local files only, so it appears before any request is sent, and also when the command then fails.
-
-mod command;
+//! Says on standard error which mesh a command is about to change, also if the command then fails.
 
 use std::path::Path;
 
-use hub_client::{MemberFile, OperatorCredential};
+use hub_client::MemberFile;
 
-use self::command::{Target, target_of};
-use crate::cli::Command;
-use crate::context::{Context, operator_of};
+use crate::access::{Access, Subject};
+use crate::cli::{Command, HubCommand};
+use crate::context::Context;
 use crate::installation::fleet::{self, Fleet};
-use crate::installation::recorded;
 use crate::kubernetes::client::current_context;
-use crate::kubernetes::home::{self, Home};
+use crate::kubernetes::home;
 use crate::output::note;
+use crate::selection::{Mesh, known};
 
-/// Prints the line, and a warning if a running fleet was chosen although there is another mesh.
+/// Prints the line if the command changes something. If its target cannot be found, the command reports that.
 pub(crate) fn mesh(context: &Context, command: &Command) {
-    let Some(target) = target_of(command) else { return };
-    // If the target cannot be found, the command reports that.
-    let Some(description) = describe(context, &target) else { return };
-    note(&format!("acting on {description}"));
-    let is_chosen = match target {
-        Target::Hub => context.operator.is_none(),
-        Target::Clusters | Target::Cluster(_) => true,
-        _ => false,
-    };
-    if let Some(fleet) = context.default_fleet().filter(|_| is_chosen) {
-        let others = other_contexts(&fleet);
-        if let Some(first) = others.first() {
-            note(&format!(
-                "warning: a running fleet takes precedence over the mesh on {}\n\
-                 hint: choose one with --fleet {} or --context {first}",
-                others.join(", "),
-                fleet.directory().display()
-            ));
-        }
+    let access = Access::of(command);
+    if access.is_change
+        && let Some(description) = of_new_target(command).or_else(|| describe(context, access))
+    {
+        note(&format!("acting on {description}"));
     }
 }
 
-/// Whether the command writes to the hub of the operator's credential.
-pub(crate) fn changes_hub(command: &Command) -> bool {
-    target_of(command) == Some(Target::Hub)
+/// What only the command line describes, because this machine need not know it yet.
+fn of_new_target(command: &Command) -> Option<String> {
+    match command {
+        Command::Hub(HubCommand::Init { mesh_id, dir, .. }) => {
+            Some(format!("mesh {mesh_id} (new hub in {})", dir.display()))
+        }
+        Command::JoinCluster(options) => {
+            let place = options.context.as_ref().map(|name| format!("context {name}"));
+            let place = place.or_else(|| Some(options.data.as_ref()?.display().to_string())).unwrap_or_default();
+            Some(format!("the mesh of the hub at {} (cluster {}, {place})", options.hub.join(","), options.name))
+        }
+        _ => None,
+    }
 }
 
-fn describe(context: &Context, target: &Target<'_>) -> Option<String> {
+fn describe(context: &Context, access: Access<'_>) -> Option<String> {
     let all = |each: Vec<String>| (!each.is_empty()).then(|| each.join("; "));
-    match target {
-        Target::Hub => match context.selected_fleet().ok()?.filter(|_| context.operator.is_none()) {
-            Some(fleet) => Some(of_fleet(&fleet)),
-            None if let Some(directory) = context.operator.as_ref().filter(|path| path.is_dir()) => {
-                let mesh_id = OperatorCredential::load(&context.operator_file().ok()?).ok()?.mesh_id;
-                Some(format!("mesh {mesh_id} (with the root key in {})", directory.display()))
-            }
-            None => of_operator(&context.operator_file().ok()?),
-        },
-        Target::Clusters => match context.selected_fleet().ok()? {
-            Some(fleet) => Some(of_fleet(&fleet)),
-            None => all(context.kubernetes_contexts().ok()?.iter().map(|named| of_context(&named.context)).collect()),
-        },
-        Target::Cluster(name) => match context.selected_fleet().ok()? {
-            Some(fleet) => Some(of_fleet(&fleet)),
-            None => {
-                let mut contexts = context.kubernetes_contexts().ok()?.into_iter();
-                Some(of_context(&contexts.find(|it| it.cluster.as_ref().unwrap_or(&it.context) == name)?.context))
-            }
-        },
-        Target::Fleet(directory) => Some(of_fleet(&fleet::open(directory.or(context.fleet.as_deref())).ok()?)),
-        Target::Context(Some(name)) => Some(of_context(name)),
-        Target::Context(None) => {
-            Some(of_context(&context.contexts.first().cloned().or_else(|| current_context().ok())?))
+    let is_of_fleet = !access.needs_hub || context.named_credential().is_none();
+
+    match access.subject {
+        Subject::Mesh | Subject::Member(_) if is_of_fleet && let Some(fleet) = context.selected_fleet().ok()? => {
+            Some(of_fleet(&fleet))
         }
-        Target::Agents(directories) => all(directories.iter().map(|directory| of_agent(directory)).collect()),
-        Target::HubFiles(directory) => of_operator(&directory.join("operator.json"))
-            .or_else(|| Some(format!("the hub in {}", directory.display()))),
-        Target::Described(description) => Some(description.clone()),
+        Subject::Mesh | Subject::HubDirectory(_) if access.needs_hub => of_hub(context),
+        Subject::Mesh => {
+            all(context.kubernetes_contexts().ok()?.iter().map(|named| of_context(context, &named.context)).collect())
+        }
+        Subject::Member(name) => {
+            let mut contexts = context.kubernetes_contexts().ok()?.into_iter();
+            Some(of_context(context, &contexts.find(|it| it.cluster.as_ref().unwrap_or(&it.context) == name)?.context))
+        }
+        Subject::Kubernetes(name) => {
+            let named = name.map(str::to_owned).or_else(|| context.options().contexts.first().cloned());
+            Some(of_context(context, &named.or_else(|| current_context().ok())?))
+        }
+        Subject::Agents(directories) => all(directories.iter().map(|directory| of_agent(directory)).collect()),
+        Subject::Fleet(directory) => {
+            Some(of_fleet(&fleet::open(directory.or(context.options().fleet.as_deref())).ok()?))
+        }
+        Subject::HubDirectory(_) | Subject::OptionalMesh | Subject::Machine | Subject::Demo | Subject::Nothing => None,
     }
 }
 
 fn of_fleet(fleet: &Fleet) -> String {
     let place = format!("fleet {} in {}", fleet.name(), fleet.directory().display());
-    let mesh = match fleet.kind_contexts() {
-        // After `fleet up --no-install`, `install hub` names the mesh, whatever the fleet file says.
-        Some(_) => OperatorCredential::load(&operator_of(fleet)).ok().map(|operator| operator.mesh_id),
-        None => Some(fleet.mesh_id().clone()),
-    };
-    mesh.map(|mesh| format!("mesh {mesh} ({place})")).unwrap_or(place)
+    // After `fleet up --no-install`, `install hub` names the mesh, whatever the fleet file says.
+    let mesh_id = known::of_directory(fleet.directory()).and_then(|mesh| mesh.identity.mesh_id);
+    mesh_id.map(|id| format!("mesh {id} ({place})")).unwrap_or(place)
 }
 
-fn of_operator(file: &Path) -> Option<String> {
-    // A pipe can be read only once, and the command needs it.
-    if file.exists() && !file.is_file() {
-        return Some(format!("the mesh of the credential in {}", file.display()));
+fn of_hub(context: &Context) -> Option<String> {
+    let Mesh { identity, credential, .. } = context.mesh().ok()?;
+    let mesh_id = identity.mesh_id.as_ref()?;
+    let path = credential.as_ref()?;
+    if path.is_dir() {
+        return Some(format!("mesh {mesh_id} (with the root key in {})", path.display()));
     }
-    let OperatorCredential { mesh_id, api_addresses, .. } = OperatorCredential::load(file).ok()?;
-    let place = match Vec::from_iter(home::installations_of(file).into_iter().map(|hub| hub.context)).as_slice() {
-        [] => format!("at {}", api_addresses.join(",")),
+
+    let place = match Vec::from_iter(home::installations_of(path).into_iter().map(|hub| hub.context)).as_slice() {
+        [] => format!("at {}", context.read_operator().ok()?.api_addresses.join(",")),
         [only] => format!("on context {only}"),
         several => format!("on contexts {}", several.join(", ")),
     };
-    Some(format!("mesh {mesh_id} (hub {place}, credential {})", file.display()))
+    Some(format!("mesh {mesh_id} (hub {place}, credential {})", path.display()))
 }
 
-/// The id of a member's mesh is stored only in its cluster.
-fn of_context(name: &str) -> String {
-    match Home::of_context(name).and_then(|home| home.installation()) {
-        Ok(Some(hub)) => format!("mesh {} (context {name})", hub.mesh_id),
-        _ => format!("the mesh of context {name}"),
+fn of_context(context: &Context, name: &str) -> String {
+    let has_context = |mesh: &&Mesh| {
+        mesh.hub_contexts.iter().chain(mesh.recorded_contexts().iter().map(|it| &it.context)).any(|it| it == name)
+    };
+    match context.known_meshes().iter().find(has_context).and_then(|mesh| mesh.identity.mesh_id.as_ref()) {
+        Some(mesh_id) => format!("mesh {mesh_id} (context {name})"),
+        None => format!("the mesh of context {name}"),
     }
 }
 
@@ -117,19 +104,4 @@ fn of_agent(directory: &Path) -> String {
         Ok(member) => format!("mesh {} (cluster {}, agent in {})", member.mesh_id, member.cluster, directory.display()),
         Err(_) => format!("the mesh of the agent in {}", directory.display()),
     }
-}
-
-/// The contexts of hubs that were installed and of clusters that were joined from here, except the fleet's own.
-fn other_contexts(fleet: &Fleet) -> Vec<String> {
-    let homes = home::directory().into_iter().flat_map(std::fs::read_dir).flatten().flatten();
-    let hubs = homes.filter_map(|entry| Some(Home::at(entry.path()).installation().ok()??.context));
-    let members = recorded::clusters().unwrap_or_default().into_iter().map(|named| named.context);
-    let is_own = |name: &String| fleet.kind_contexts().iter().flatten().any(|own| own.context == *name);
-    let mut others = Vec::new();
-    for name in hubs.chain(members).filter(|name| !is_own(name)) {
-        if !others.contains(&name) {
-            others.push(name);
-        }
-    }
-    others
 }

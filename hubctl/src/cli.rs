@@ -16,6 +16,7 @@ mod kubernetes;
 pub(crate) mod live;
 mod machine;
 mod members;
+mod patches;
 mod peer_trust;
 mod quota;
 mod register;
@@ -25,7 +26,7 @@ use std::path::PathBuf;
 
 use clap::{Args, CommandFactory as _, Parser, Subcommand};
 
-use crate::context::Context;
+use crate::context::options::GlobalOptions;
 
 pub(crate) use audit::Audit;
 pub(crate) use certificates::*;
@@ -52,7 +53,7 @@ pub(crate) use trust::*;
 #[command(name = "hubctl", version, arg_required_else_help = true)]
 pub struct Cli {
     #[command(flatten)]
-    pub(crate) context: Context,
+    pub(crate) options: GlobalOptions,
     #[command(subcommand)]
     pub(crate) command: Command,
 }
@@ -233,7 +234,7 @@ pub(crate) struct Drain {
     /// Evacuate even if the other clusters lack AuthorizationPolicies of this one, or all other clusters with ingress gateways are evacuated
     #[arg(long, requires = "all")]
     pub(crate) force: bool,
-    /// Change nothing, and show which services would fail if the cluster were switched off
+    /// Change nothing, and show which services would fail if the cluster were switched off; exit with status 1 if any would
     #[arg(long)]
     pub(crate) dry_run: bool,
     /// End the drain this long after its start, such as 10m, even if the hub is unavailable then
@@ -369,19 +370,19 @@ pub(crate) struct JoinCluster {
     pub(crate) trust_domain: Option<String>,
     /// Join without Kubernetes, using this directory as the agent's data directory
     #[arg(long, required_unless_present = "context", value_name = "DIR")]
-    #[arg(conflicts_with_all = ["context", "GatewayOptions", "secrets_in", "no_dns", "keep_on_failure", "from_backup", "allow_unaccepted", "PlatformOptions", "skip_preflight", "image", "dry_run", "helm_values", "timeout"])]
+    #[arg(conflicts_with_all = ["context", "GatewayOptions", "secrets_in", "no_dns", "keep_on_failure", "from_backup", "allow_unaccepted", "PlatformOptions", "skip_preflight", "image", "dry_run", "skip_confirmation", "helm_values", "timeout"])]
     pub(crate) data: Option<PathBuf>,
     /// Kubeconfig context of the cluster on which to install the agent, gateways and DNS shim
     #[arg(long, value_name = "NAME", overrides_with = "context")]
     pub(crate) context: Option<String>,
     #[command(flatten)]
     pub(crate) gateways: GatewayOptions,
-    /// Namespaces in which the agent may read Secrets referenced by Gateways and DestinationRules
+    /// Additional namespaces in which the agent may read Secrets referenced by Gateways and DestinationRules
     #[arg(long, value_name = "NAMESPACE", value_delimiter = ',')]
     pub(crate) secrets_in: Vec<mesh::model::Namespace>,
-    /// Do not change the cluster's DNS configuration
-    #[arg(long)]
-    pub(crate) no_dns: bool,
+    /// Do not change the cluster's DNS configuration [default: the installed setting, otherwise false]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    pub(crate) no_dns: Option<bool>,
     /// If a first join fails, keep what was installed, for example to read the logs
     #[arg(long)]
     pub(crate) keep_on_failure: bool,

@@ -8,6 +8,7 @@ mod check;
 mod cluster;
 mod cluster_backup;
 mod completions;
+mod configure;
 mod credentials;
 mod dashboard;
 mod drain;
@@ -44,27 +45,31 @@ mod version;
 
 use anyhow::Result;
 
+use crate::access::Access;
 use crate::cli::{Cli, ClusterCommand, Command, Install, InstallCommand};
+use crate::context::Context;
 use crate::{announce, credential, os, targets};
 
-/// Runs a command, and then sees to the operator's credential if the command used it.
-pub(crate) async fn run(cli: Cli) -> Result<u8> {
-    let used_credential = cli.context.used_credential.clone();
-    let outcome = Box::pin(dispatch(cli)).await;
-    if let Some(path) = used_credential.get() {
+/// Resolves the mesh of a command, runs the command, and then sees to the operator's credential if the command used it.
+pub(crate) async fn run(Cli { options, command }: Cli) -> Result<u8> {
+    os::clean_no_proxy()?;
+    targets::check(&options, &command)?;
+
+    let mut context = Context::select(options, &command)?;
+    #[cfg(fleets)]
+    crate::reexec::enter_fleet_network(&context, &command)?;
+    Box::pin(context.confirm(Access::of(&command))).await?;
+    announce::mesh(&context, &command);
+
+    let outcome = Box::pin(dispatch(&context, command)).await;
+    if let Some(path) = context.used_credential() {
         credential::maintain(path).await;
     }
     outcome
 }
 
-async fn dispatch(cli: Cli) -> Result<u8> {
-    let context = &cli.context;
-    os::clean_no_proxy()?;
-    targets::check(context, &cli.command).await?;
-    #[cfg(fleets)]
-    crate::reexec::enter_fleet_network(&cli)?;
-    announce::mesh(context, &cli.command);
-    match cli.command {
+async fn dispatch(context: &Context, command: Command) -> Result<u8> {
+    match command {
         #[cfg(not(fleets))]
         Command::Demo(_) | Command::Fleet(_) | Command::Machine(_) | Command::Register(_) => {
             Err(os::needs_linux("this command"))
@@ -74,9 +79,11 @@ async fn dispatch(cli: Cli) -> Result<u8> {
         #[cfg(fleets)]
         Command::Fleet(command) => fleet::run(context, command).await,
         Command::Install(Install { command: Some(InstallCommand::Hub(options)), .. }) => {
-            Box::pin(install::hub(context, *options, None)).await
+            Box::pin(install::hub(context, *options, Vec::new())).await
         }
-        Command::Install(Install { command: Some(InstallCommand::Dns(options)), .. }) => join::dns(options).await,
+        Command::Install(Install { command: Some(InstallCommand::Dns(options)), .. }) => {
+            join::dns(context, options).await
+        }
         Command::Install(Install { command: None, profile }) => Box::pin(install_profile::run(context, profile)).await,
         Command::Uninstall(options) => uninstall::run(context, options).await,
         Command::Preflight(options) => Box::pin(preflight::run(context, options)).await,

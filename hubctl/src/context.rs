@@ -1,303 +1,169 @@
-//! The context of a command: the operator's credential, and the installation that it is about. Both are named, from the
-//! environment, or the only ones that there are.
+//! The context of a command: its one mesh, and the only way to that mesh's hub and clusters.
 
-use std::ffi::OsString;
-use std::path::{Path, PathBuf};
+mod clusters;
+mod hub;
+pub(crate) mod options;
+
+use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
 use anyhow::Result;
 use hint::Hint;
-use hub_client::{HubClient, OperatorCredential};
-use mesh::model::{Namespace, SYSTEM_NAMESPACE};
+use hub_client::OperatorCredential;
+use tokio::sync::OnceCell;
 
-use crate::credential;
-use crate::installation::fleet::{self, Fleet};
-use crate::installation::{Installation, NamedContext, recorded};
-use crate::kubernetes::home;
+use self::options::GlobalOptions;
+use crate::access::{Access, ClusterUse, Subject};
+use crate::cli::Command;
+use crate::hub_nodes::connection::Connection;
+use crate::installation::{Installation, fleet};
 use crate::output::Format;
+use crate::selection::{self, Clue, Clusters, Identity, Mesh, Origin, Part, clues, known};
 
-/// Environment variable with the path of the operator's credential.
-pub(crate) const ENV_OPERATOR: &str = "ISTHMUS_OPERATOR";
-/// Environment variable with the directory of a fleet.
-pub(crate) const ENV_FLEET: &str = "ISTHMUS_FLEET";
-/// Set when hubctl restarts itself with [`ENV_FLEET`] although the user named no fleet.
-pub(crate) const ENV_FLEET_IS_DEFAULT: &str = "ISTHMUS_FLEET_IS_DEFAULT";
-/// Environment variable with contexts of the kubeconfig, separated by commas.
-const ENV_CONTEXT: &str = "ISTHMUS_CONTEXT";
-
-/// Where the help lists the options that every command has, apart from its own.
-const GLOBAL: &str = "Global options";
-
-/// The options that every command has.
-#[derive(Debug, Clone, clap::Args)]
+/// What a command works with. Clones share what has been read.
+#[derive(Clone)]
 pub(crate) struct Context {
-    /// Operator credential file, or the hub directory to act with its root key [default: the fleet's credential,
-    /// otherwise the credential from `install hub`]
-    #[arg(long, global = true, help_heading = GLOBAL, env = ENV_OPERATOR, value_name = "FILE")]
-    pub(crate) operator: Option<PathBuf>,
-    /// Fleet directory [default: the only running fleet]
-    #[arg(long, global = true, help_heading = GLOBAL, env = ENV_FLEET, value_name = "DIR")]
-    pub(crate) fleet: Option<PathBuf>,
-    /// Kubeconfig contexts, one per cluster [default: without a fleet, the contexts joined from this machine] [env:
-    /// ISTHMUS_CONTEXT]
-    // Commands that need exactly one define the same id, with a help of their own.
-    #[arg(id = "context", long, global = true, help_heading = GLOBAL, value_name = "NAME", value_delimiter = ',')]
-    pub(crate) contexts: Vec<String>,
-    /// File that lists the addresses of manually started processes
-    #[arg(long = "installation", global = true, help_heading = GLOBAL, value_name = "FILE")]
-    pub(crate) installation_file: Option<PathBuf>,
-    /// Output format
-    #[arg(short, long, global = true, help_heading = GLOBAL, value_enum, default_value = "table")]
     pub(crate) output: Format,
-    /// The file that [`Context::operator`] has read.
-    #[arg(skip)]
-    pub(crate) used_credential: Arc<OnceLock<PathBuf>>,
-    /// Whether `fleet` is from the command line, and not from the environment.
-    #[arg(skip)]
-    pub(crate) is_fleet_option: bool,
+    options: GlobalOptions,
+    cluster_use: ClusterUse,
+    clues: Vec<Clue>,
+    known: Vec<Mesh>,
+    /// The error is kept for later, because some commands have a result without a mesh.
+    mesh: Result<Mesh, Hint>,
+    /// The credential that came through a pipe, which can be read only once.
+    piped_credential: Option<OperatorCredential>,
+    /// The credential file that the command has used.
+    used_credential: Arc<OnceLock<PathBuf>>,
+    connection: Arc<OnceCell<Connection>>,
+    installation: Arc<OnceCell<Installation>>,
 }
 
 impl Context {
-    /// The directory after `--fleet`.
-    pub(crate) fn fleet_option(&self) -> Option<&Path> {
-        self.fleet.as_deref().filter(|_| self.is_fleet_option)
+    /// Selects the mesh of a command from local files alone. [`Self::confirm`] completes it.
+    pub(crate) fn select(options: GlobalOptions, command: &Command) -> Result<Self> {
+        let access = Access::of(command);
+        let mut known = Vec::new();
+        let mut clues = Vec::new();
+        if !matches!(access.subject, Subject::Nothing | Subject::Demo | Subject::Fleet(_)) {
+            known =
+                known::meshes().or_else(|error| options.named_contexts().first().map(|_| Vec::new()).ok_or(error))?;
+            clues = clues::of(&options, command, &mut known);
+        }
+
+        Ok(Self {
+            output: options.output,
+            options,
+            cluster_use: access.clusters,
+            mesh: selection::select(&clues, &known),
+            clues,
+            known,
+            piped_credential: None,
+            used_credential: Arc::default(),
+            connection: Arc::default(),
+            installation: Arc::default(),
+        })
     }
 
-    /// The credential of the one hub that was installed from here on a context after `--context`.
-    pub(crate) fn operator_of_contexts(&self) -> Option<PathBuf> {
-        let files = self.contexts.iter().filter_map(|name| Some(home::Home::of_context(name).ok()?.operator()));
-        let [only] = <[_; 1]>::try_from(Vec::from_iter(files.filter(|file| file.exists()))).ok()?;
-        Some(only)
+    /// Asks the named clusters for their mesh and the hub's nodes for their history, at the same time. Fails unless the
+    /// command has what it needs to act on exactly one of each.
+    pub(crate) async fn confirm(&mut self, access: Access<'_>) -> Result<()> {
+        self.read_piped_credential()?;
+        if access.needs_one_mesh() {
+            self.mesh()?;
+            self.check_named_fleet()?;
+        }
+        if !access.needs_hub {
+            return Ok(());
+        }
+
+        let are_named = matches!(self.mesh()?.clusters, Clusters::Named(_) | Clusters::File(_));
+        let read = async {
+            let is_wanted = are_named || access.clusters != ClusterUse::Rare;
+            if is_wanted { self.readable_clusters().await.map(Some) } else { Ok(None) }
+        };
+        let (installation, _) = tokio::join!(Box::pin(read), Box::pin(self.connect()));
+
+        if let Some(installation) = installation?.filter(|_| are_named) {
+            self.learn_identities(&installation);
+            self.mesh()?;
+        }
+        self.check_history(access.is_change).await
     }
 
-    /// The fleet that was named, or the only one that runs.
+    /// The selected mesh.
+    pub(crate) fn mesh(&self) -> Result<&Mesh> {
+        self.mesh.as_ref().map_err(|error| error.clone().into())
+    }
+
+    /// The context for the mesh of a cluster, a token or a hub that the command has found by itself.
+    pub(crate) fn of_mesh(&self, source: &str, identity: Identity) -> Self {
+        let mut context = Self { installation: Arc::default(), ..self.clone() };
+        context.clues.retain(|clue| matches!(clue.part, Part::Credential(_)));
+        context.clues.push(clues::of_identity(source, identity));
+        context.select_again();
+        context
+    }
+
+    /// The meshes that this machine knows.
+    pub(crate) fn known_meshes(&self) -> &[Mesh] {
+        &self.known
+    }
+
+    /// The global options, for a command whose subject is a fleet or one cluster.
+    pub(crate) fn options(&self) -> &GlobalOptions {
+        &self.options
+    }
+
+    /// The fleet that a `fleet` command is about: the one that was named, or the only one that runs.
     #[cfg(fleets)]
     pub(crate) fn fleet(&self) -> Result<::fleet::Fleet> {
-        self.fleet.as_deref().map_or_else(::fleet::Fleet::only, ::fleet::Fleet::open)
+        self.options.fleet.as_deref().map_or_else(::fleet::Fleet::only, ::fleet::Fleet::open)
     }
 
-    /// The installation that was named; else a fleet that runs; else the clusters that were joined from here.
-    pub(crate) async fn installation(&self) -> Result<Installation> {
-        self.find_installation().await?.ok_or_else(|| {
-            let hint = "select the clusters with --context or --installation, or start a fleet with `hubctl sample \
-                        two-clusters | hubctl fleet up -f -`";
-            Hint::error("no fleet is running, and no cluster was joined from this machine", hint)
-        })
-    }
-
-    /// Like `installation`, but a Kubernetes cluster that cannot be read is only listed in
-    /// [`Installation::unreadable`]. Live views use this, because they matter most during an outage.
-    pub(crate) async fn partial_installation(&self) -> Result<Installation> {
-        let contexts = match self.selected_fleet()? {
-            Some(fleet) => fleet.kind_contexts().unwrap_or_default(),
-            None if self.installation_file.is_none() => self.kubernetes_contexts()?,
-            None => Vec::new(),
-        };
-        if contexts.is_empty() {
-            Box::pin(self.installation()).await
-        } else {
-            Box::pin(Installation::of_readable_contexts(&contexts, None)).await
+    /// A fleet that is not there has no root to disagree with, so the command would go to the mesh of a variable.
+    fn check_named_fleet(&self) -> Result<()> {
+        match self.options.fleet.as_deref().filter(|_| self.options.fleet_origin() == Origin::CommandLine) {
+            Some(directory) => fleet::open(Some(directory)).map(drop),
+            None => Ok(()),
         }
     }
 
-    /// Like `installation`, for a command that needs only the proxies of this namespace. On Kubernetes, nothing else is
-    /// read.
-    pub(crate) async fn installation_for(&self, namespace: Option<&str>) -> Result<Installation> {
-        if let Some(namespace) = namespace.filter(|namespace| *namespace != SYSTEM_NAMESPACE)
-            && self.selected_fleet()?.is_none()
-            && self.installation_file.is_none()
-            && let contexts @ [_, ..] = self.kubernetes_contexts()?.as_slice()
-        {
-            return Installation::of_readable_contexts(contexts, Some(Namespace::new(namespace)?.as_str())).await;
-        }
-        self.partial_installation().await
-    }
-
-    /// Like `installation`, but returns `None` if no installation is named or found.
-    pub(crate) async fn find_installation(&self) -> Result<Option<Installation>> {
-        if let Some(fleet) = self.selected_fleet()? {
-            return Installation::of_fleet(fleet).await.map(Some);
-        }
-        if let Some(path) = &self.installation_file {
-            return Installation::of_file(path).await.map(Some);
-        }
-        let contexts = self.kubernetes_contexts()?;
-        if contexts.is_empty() { Ok(None) } else { Installation::of_contexts(&contexts).await.map(Some) }
-    }
-
-    /// The contexts that were named, else those that were joined from here.
-    pub(crate) fn kubernetes_contexts(&self) -> Result<Vec<NamedContext>> {
-        Ok(name_clusters(self.named_contexts(), recorded::clusters()?))
-    }
-
-    /// Whether an installation is named or found, without contacting it.
-    pub(crate) fn has_installation(&self) -> bool {
-        let recorded = || recorded::clusters().is_ok_and(|clusters| !clusters.is_empty());
-        matches!(self.selected_fleet(), Ok(Some(_)))
-            || !self.named_contexts().is_empty()
-            || self.installation_file.is_some()
-            || recorded()
-    }
-
-    /// The fleet that the command is about, if it is about one.
-    pub(crate) fn selected_fleet(&self) -> Result<Option<Fleet>> {
-        let from_environment = std::env::var_os(ENV_FLEET);
-        if self.installation_file.is_some() {
-            if self.contexts.is_empty() && self.fleet.clone().map(OsString::from) == from_environment {
-                return Ok(None);
+    fn read_piped_credential(&mut self) -> Result<()> {
+        for clue in &mut self.clues {
+            if let Part::Credential(path) = &clue.part
+                && path.metadata().is_ok_and(|it| !it.is_file() && !it.is_dir())
+            {
+                let credential = crate::credential::load(path)?;
+                clue.identity = Identity::of_credential(&credential);
+                self.piped_credential = Some(credential);
             }
-            return Err(Hint::error(
-                "--installation cannot be combined with --context or --fleet",
-                "omit one of the options",
-            ));
         }
-        match select(&self.contexts, self.fleet.as_ref().map(|path| path.clone().into()), from_environment)? {
-            Selected::Fleet => fleet::open(self.fleet.as_deref()).map(Some),
-            Selected::Contexts => Ok(None),
-            // Several are an error, even if clusters were joined from here.
-            Selected::Nothing if self.named_contexts().is_empty() && fleet::is_any_running() => {
-                fleet::open(self.fleet.as_deref()).map(Some)
+        self.select_again();
+        Ok(())
+    }
+
+    /// What a cluster says about itself replaces what was recorded about its context.
+    fn learn_identities(&mut self, installation: &Installation) {
+        for clue in &mut self.clues {
+            let found = match &clue.part {
+                Part::Context(named) => installation.identity_of_context(&named.context),
+                Part::File(_) => Some(installation.identity()),
+                Part::Credential(_) | Part::Fleet(_) | Part::Nothing => None,
+            };
+            if let Some(found) = found.filter(|it| it.is_known() || !clue.identity.is_known()) {
+                clue.identity = found;
             }
-            Selected::Nothing => Ok(None),
         }
+        self.select_again();
     }
 
-    /// The fleet that the command is about only because it is running and nothing was named.
-    pub(crate) fn default_fleet(&self) -> Option<Fleet> {
-        let is_default = self.fleet.is_none() || std::env::var_os(ENV_FLEET_IS_DEFAULT).is_some();
-        self.selected_fleet().ok().flatten().filter(|_| is_default)
-    }
+    fn select_again(&mut self) {
+        let credential = |mesh: &Result<Mesh, Hint>| mesh.as_ref().ok().and_then(|mesh| mesh.credential.clone());
+        let before = credential(&self.mesh);
 
-    /// The contexts that were named, as an option or in the environment.
-    pub(crate) fn named_contexts(&self) -> Vec<String> {
-        if !self.contexts.is_empty() {
-            return self.contexts.clone();
+        self.mesh = selection::select(&self.clues, &self.known);
+        if credential(&self.mesh) != before {
+            self.connection = Arc::default();
         }
-        let named = std::env::var(ENV_CONTEXT).unwrap_or_default();
-        named.split(',').map(str::trim).filter(|name| !name.is_empty()).map(str::to_owned).collect()
-    }
-
-    /// The operator's credential.
-    pub(crate) fn operator(&self) -> Result<OperatorCredential> {
-        if self.hub_directory().is_none() {
-            let path = self.operator_file()?;
-            self.used_credential.get_or_init(|| path);
-        }
-        self.read_operator()
-    }
-
-    /// Like `operator`, but the credential is not renewed after the command.
-    pub(crate) fn read_operator(&self) -> Result<OperatorCredential> {
-        let path = self.operator_file()?;
-        match self.hub_directory() {
-            Some(directory) => {
-                credential::of_root_holder(directory.original()?.path(), &OperatorCredential::load(&path)?)
-            }
-            None => credential::load(&path),
-        }
-    }
-
-    fn hub_directory(&self) -> Option<home::Home> {
-        self.operator.clone().filter(|path| path.is_dir()).map(home::Home::at)
-    }
-
-    /// The file of the operator's credential.
-    pub(crate) fn operator_file(&self) -> Result<PathBuf> {
-        if let Some(directory) = self.hub_directory() {
-            return Ok(directory.operator());
-        }
-        if let Some(path) = &self.operator {
-            return Ok(path.clone());
-        }
-        if let Some(fleet) = self.selected_fleet()? {
-            return Ok(operator_of(&fleet));
-        }
-        if let Some(path) = self.operator_of_contexts() {
-            return Ok(path);
-        }
-        home::operator()?.ok_or_else(|| {
-            let hint = format!(
-                "pass the operator's credential with --operator or {ENV_OPERATOR}, start a fleet, or install a hub"
-            );
-            Hint::error("no hub found: no fleet is running, and no hub was installed from this machine", hint)
-        })
-    }
-
-    /// A client of the hub that acts as the operator.
-    pub(crate) fn hub(&self) -> Result<HubClient> {
-        Ok(self.operator()?.client()?)
-    }
-}
-
-/// The file of the operator's credential for a fleet's hub.
-pub(crate) fn operator_of(fleet: &Fleet) -> PathBuf {
-    let own = fleet.directory().join(home::OPERATOR);
-    // After `fleet up --no-install` the operator installs the hub, on any of the clusters.
-    let by_hand = fleet.kind_contexts().into_iter().flatten().filter(|_| !own.exists());
-    let homes = by_hand.filter_map(|cluster| home::Home::of_context(&cluster.context).ok());
-    let installed = homes.map(|home| home.operator()).find(|operator| operator.exists());
-    installed.unwrap_or(own)
-}
-
-/// The installation that the options select.
-#[derive(Debug, PartialEq, Eq)]
-enum Selected {
-    Fleet,
-    Contexts,
-    Nothing,
-}
-
-/// An option takes precedence over the environment. `fleet` is the option or, without it, the variable.
-fn select(contexts: &[String], fleet: Option<OsString>, from_environment: Option<OsString>) -> Result<Selected> {
-    match (contexts, fleet) {
-        ([], None) => Ok(Selected::Nothing),
-        ([], Some(_)) => Ok(Selected::Fleet),
-        (_, fleet) if fleet.is_none() || fleet == from_environment => Ok(Selected::Contexts),
-        _ => Err(Hint::error("--context and --fleet select different installations", "omit one of the options")),
-    }
-}
-
-/// Adds to each context what its cluster was joined as. Without named contexts, all recorded ones count.
-fn name_clusters(named: Vec<String>, recorded: Vec<NamedContext>) -> Vec<NamedContext> {
-    if named.is_empty() {
-        return recorded;
-    }
-    let known = |context: &str| recorded.iter().find(|known| known.context == context)?.cluster.clone();
-    named.into_iter().map(|context| NamedContext { cluster: known(&context), context }).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn options_count_more_than_the_environment() {
-        let select = |contexts: &[&str], fleet: Option<&str>, environment: Option<&str>| {
-            let contexts: Vec<String> = contexts.iter().map(|name| (*name).to_owned()).collect();
-            select(&contexts, fleet.or(environment).map(Into::into), environment.map(Into::into)).ok()
-        };
-        let cases = [
-            (&[][..], None, None, Some(Selected::Nothing)),
-            (&[], None, Some("/a"), Some(Selected::Fleet)),
-            (&["kind-east"], None, None, Some(Selected::Contexts)),
-            (&["kind-east"], None, Some("/a"), Some(Selected::Contexts)),
-            (&["kind-east"], Some("/b"), None, None),
-            (&["kind-east"], Some("/b"), Some("/a"), None),
-        ];
-        for (contexts, fleet, environment, expected) in cases {
-            assert_eq!(select(contexts, fleet, environment), expected, "{contexts:?} {fleet:?} {environment:?}");
-        }
-    }
-
-    #[test]
-    fn recorded_clusters_are_the_default_and_name_the_contexts() {
-        let of = |context: &str, cluster: Option<&str>| NamedContext {
-            context: context.to_owned(),
-            cluster: cluster.map(str::to_owned),
-        };
-        let recorded = vec![of("kind-a", Some("east")), of("kind-b", Some("west"))];
-        assert_eq!(name_clusters(Vec::new(), recorded.clone()), recorded);
-        let named = name_clusters(vec!["kind-b".to_owned(), "kind-c".to_owned()], recorded);
-        assert_eq!(named, [of("kind-b", Some("west")), of("kind-c", None)]);
     }
 }

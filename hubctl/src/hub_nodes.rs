@@ -3,7 +3,9 @@
 //! Start reading at [`membership`], which is pure, then [`places`] and [`platform`].
 
 pub(crate) mod admin;
+pub(crate) mod connection;
 pub(crate) mod departure;
+pub(crate) mod histories;
 pub(crate) mod kubernetes;
 #[cfg(fleets)]
 pub(crate) mod local_fleet;
@@ -14,4 +16,5 @@ pub(crate) mod node_config;
 pub(crate) mod places;
 pub(crate) mod platform;
 pub(crate) mod replacement;
+pub(crate) mod survey;
 pub(crate) mod tolerance;

@@ -3,6 +3,7 @@
 //! Commands read an [`Installation`], whatever it runs on. A fleet's directory describes one (`fleet`), and so do the
 //! contexts of a kubeconfig (`kubernetes`) and a file about processes that were started by hand (`hosts`).
 
+mod contexts;
 mod control;
 mod find;
 pub(crate) mod fleet;
@@ -25,17 +26,24 @@ use admin_api::live::Problem;
 use anyhow::{Context as _, Result};
 use config::analyze::ClusterManifests;
 use federation_crds::Manifest;
+use futures_util::future::join_all;
 use hint::Hint;
 
 use self::fleet::Fleet;
 use crate::manifests;
+use crate::output::note;
+use crate::selection::{Clusters, Identity};
 
 pub(crate) use control::{Controlled, Role};
 pub(crate) use find::{Proxy, UnmeshedPod};
 pub(crate) use forward::{ForwardCause, ForwardError};
+pub(crate) use kubernetes::read::Reading;
 pub(crate) use kubernetes::{NamedContext, certificates_in_use, host_names, stored_manifests};
 pub(crate) use listener::Listener;
 pub(crate) use model::{Cluster, Import, Pod, Process, Sidecar};
+
+/// What to do about a cluster that cannot be read.
+const UNREADABLE_HINT: &str = "check the context with `kubectl get pods`";
 
 /// A mesh that runs.
 #[derive(Debug, Clone)]
@@ -43,6 +51,10 @@ pub(crate) struct Installation {
     pub(crate) clusters: Vec<Cluster>,
     /// The selected clusters that are missing from `clusters`, and why.
     pub(crate) unreadable: Vec<Problem>,
+    /// What to do about the first of them, if that is known.
+    unreadable_hint: Option<String>,
+    /// What the cluster behind each readable context says about its mesh.
+    identities: BTreeMap<String, Identity>,
     backend: Backend,
 }
 
@@ -61,40 +73,68 @@ pub(crate) enum StateLocation {
 }
 
 impl Installation {
-    /// A fleet on this machine.
-    pub(crate) async fn of_fleet(fleet: Fleet) -> Result<Self> {
-        if let Some(contexts) = fleet.kind_contexts() {
-            return Self::of_contexts(&contexts).await;
+    /// Reads the clusters of a mesh. One that cannot be read is listed in `unreadable`.
+    pub(crate) async fn read(clusters: &Clusters, mesh: &Identity, reading: Reading<'_>) -> Result<Self> {
+        match clusters {
+            Clusters::Unknown => Ok(Self::of_reads(Vec::new())),
+            Clusters::Named(contexts) => Self::of_named(contexts, reading).await,
+            Clusters::Recorded(contexts) => Self::of_recorded(contexts, mesh, reading).await,
+            Clusters::File(path) => Self::of_file(path).await,
+            Clusters::Fleet(directory) => {
+                let fleet = fleet::open(Some(directory))?;
+                Ok(match fleet.kind_contexts() {
+                    Some(contexts) => Self::of_reads(kubernetes::read::all(&contexts, reading).await),
+                    None => Self::of_processes(fleet),
+                })
+            }
         }
-        Ok(Self::new(fleet.clusters(), Backend::Fleet(fleet)))
     }
 
-    /// The clusters behind contexts of the kubeconfig.
-    pub(crate) async fn of_contexts(contexts: &[NamedContext]) -> Result<Self> {
-        let (clusters, clients) = kubernetes::clusters(contexts).await?;
-        Ok(Self::new(clusters, Backend::Kubernetes(clients)))
-    }
-
-    /// Like `of_contexts`, but fails only if no cluster can be read. With a namespace it has only the proxies of that
-    /// namespace, which needs no permission outside it.
-    pub(crate) async fn of_readable_contexts(contexts: &[NamedContext], namespace: Option<&str>) -> Result<Self> {
-        let (clusters, clients, unreadable) = kubernetes::readable_clusters(contexts, namespace).await?;
-        Ok(Self { clusters, unreadable, backend: Backend::Kubernetes(clients) })
+    /// A fleet that runs as processes of this machine.
+    pub(crate) fn of_processes(fleet: Fleet) -> Self {
+        Self::new(fleet.clusters(), Backend::Fleet(fleet))
     }
 
     /// The processes that a file lists.
-    pub(crate) async fn of_file(path: &Path) -> Result<Self> {
+    async fn of_file(path: &Path) -> Result<Self> {
         let (mut clusters, directories) = hosts::clusters(path).await?;
-        for cluster in &mut clusters {
-            let identity = kubernetes::identity(cluster).await.unwrap_or_default();
-            cluster.mesh_id = identity.mesh_id;
-            cluster.trust_domain = identity.trust_domain;
-        }
+        join_all(clusters.iter_mut().map(hosts::identify)).await;
         Ok(Self::new(clusters, Backend::Hosts(directories)))
     }
 
     fn new(clusters: Vec<Cluster>, backend: Backend) -> Self {
-        Self { clusters, unreadable: Vec::new(), backend }
+        Self { clusters, unreadable: Vec::new(), unreadable_hint: None, identities: BTreeMap::new(), backend }
+    }
+
+    /// Fails if there are clusters, and none of them can be read.
+    pub(crate) fn unless_all_unreadable(self) -> Result<Self> {
+        if !self.clusters.is_empty() || self.unreadable.is_empty() {
+            return Ok(self);
+        }
+
+        let message = Vec::from_iter(self.unreadable.iter().map(|it| it.message.as_str())).join("; ");
+        Err(Hint::error(message, self.unreadable_hint.as_deref().unwrap_or(UNREADABLE_HINT)))
+    }
+
+    /// Warns about each cluster that cannot be read, or only about the one that is `wanted`. Returns whether it has.
+    pub(crate) fn warn_of_unreadable(&self, wanted: Option<&str>) -> bool {
+        let problems = Vec::from_iter(self.unreadable.iter().filter(|it| wanted.is_none_or(|name| name == it.cluster)));
+        for Problem { cluster, message } in &problems {
+            note(&format!("warning: {cluster}: {message}"));
+        }
+        !problems.is_empty()
+    }
+
+    /// What the cluster behind a context says about its mesh; `None` if it was not read.
+    pub(crate) fn identity_of_context(&self, context: &str) -> Option<Identity> {
+        self.identities.get(context).cloned()
+    }
+
+    /// What all clusters together say about their mesh.
+    pub(crate) fn identity(&self) -> Identity {
+        let mut identity = Identity::default();
+        self.clusters.iter().for_each(|cluster| identity.extend(&cluster.mesh()));
+        identity
     }
 
     /// The client of a cluster's API server, on Kubernetes.

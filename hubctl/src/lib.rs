@@ -10,10 +10,12 @@
 
 #![cfg_attr(not(fleets), expect(dead_code, reason = "the command line and its helpers are the same in every build"))]
 
+mod access;
 mod announce;
 mod backup_file;
 pub mod cli;
 mod commands;
+mod consent;
 mod context;
 mod credential;
 #[cfg(fleets)]
@@ -31,6 +33,7 @@ mod output;
 #[cfg(fleets)]
 mod reexec;
 mod reference;
+mod selection;
 mod targets;
 
 pub use reference::reference;
@@ -38,13 +41,12 @@ pub use reference::reference;
 use std::process::ExitCode;
 
 use clap::FromArgMatches as _;
-use clap::parser::ValueSource;
 
 /// Parses the command line, runs the command, prints what failed.
 pub fn main() -> ExitCode {
     let matches = cli::Cli::with_help().get_matches();
     let mut cli = cli::Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    cli.context.is_fleet_option = matches.value_source("fleet") == Some(ValueSource::CommandLine);
+    cli.options.note_origins(&matches);
     identity::install_crypto();
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
     let outcome = match runtime {

@@ -9,34 +9,34 @@ use std::process::Command as Process;
 use anyhow::{Context as _, Result};
 use fleet::{Fleet, block};
 
-use crate::cli::{Cli, Command, FleetCommand, TrustCommand};
+use crate::cli::{Command, FleetCommand, TrustCommand};
 use crate::context::Context;
 
 /// Replaces this process by the same command inside the management namespace, if the command talks to a fleet that cannot be
 /// reached from here; otherwise returns.
-pub(crate) fn enter_fleet_network(cli: &Cli) -> Result<()> {
-    use_fleet_kubeconfig(cli)?;
+pub(crate) fn enter_fleet_network(context: &Context, command: &Command) -> Result<()> {
     // A missing fleet is reported by the command itself.
-    let fleet = match &cli.command {
-        command if !needs_fleet_network(command) => None,
-        Command::Fleet(_) => cli.context.fleet().ok(),
-        _ => selected_fleet(&cli.context),
+    let fleet = match command {
+        Command::Fleet(FleetCommand::Up(_)) => None,
+        Command::Fleet(_) => context.fleet().ok(),
+        _ => selected_fleet(context),
     };
-    match fleet {
-        Some(fleet) if fleet.is_outside() => {
-            let listener = match &cli.command {
-                Command::Fleet(FleetCommand::Forward { local, .. }) => Some(bind(*local)?),
-                _ => None,
-            };
-            Err(same_command(&cli.context, &fleet, listener)?.exec().into())
-        }
-        _ => Ok(()),
+    let Some(fleet) = fleet else { return Ok(()) };
+
+    use_fleet_kubeconfig(&fleet)?;
+    if !needs_fleet_network(command) || !fleet.is_outside() {
+        return Ok(());
     }
+
+    let listener = match command {
+        Command::Fleet(FleetCommand::Forward { local, .. }) => Some(bind(*local)?),
+        _ => None,
+    };
+    Err(same_command(&fleet, listener)?.exec().into())
 }
 
-/// Replaces this process by the same command with the kubeconfig of the fleet that it is about, if that has one.
-fn use_fleet_kubeconfig(cli: &Cli) -> Result<()> {
-    let Some(fleet) = selected_fleet(&cli.context) else { return Ok(()) };
+/// Replaces this process by the same command with the fleet's kubeconfig, if the fleet has one.
+fn use_fleet_kubeconfig(fleet: &Fleet) -> Result<()> {
     let kubeconfig = fleet.layout.kubeconfig();
     if !kubeconfig.exists() || std::env::var_os("KUBECONFIG").is_some_and(|named| named == kubeconfig) {
         return Ok(());
@@ -56,7 +56,7 @@ pub(crate) fn enter_with_listener(
     variable: Option<(&str, &str)>,
 ) -> Result<TcpListener> {
     match selected_fleet(context).filter(Fleet::is_outside) {
-        Some(fleet) => Err(same_command(context, &fleet, Some(listener))?.envs(variable).exec().into()),
+        Some(fleet) => Err(same_command(&fleet, Some(listener))?.envs(variable).exec().into()),
         None => Ok(listener),
     }
 }
@@ -65,11 +65,8 @@ pub(crate) fn enter_with_listener(
 const ENV_LISTENER: &str = "ISTHMUS_LISTENER";
 
 /// This command inside the management namespace. It inherits `listener`, whose clients are outside of the namespace.
-fn same_command(context: &Context, fleet: &Fleet, listener: Option<TcpListener>) -> Result<Process> {
+fn same_command(fleet: &Fleet, listener: Option<TcpListener>) -> Result<Process> {
     let mut command = reexec_command(fleet, std::env::args_os().skip(1))?;
-    if context.fleet.is_none() {
-        command.env(crate::context::ENV_FLEET_IS_DEFAULT, "1");
-    }
     if let Some(listener) = listener {
         command.stdin(OwnedFd::from(listener)).env(ENV_LISTENER, "stdin");
     }
@@ -102,14 +99,16 @@ pub(crate) fn reexec_command(
     let words = fleet.enter_node()?;
     let mut command = Process::new(&words[0]);
     command.args(&words[1..]).arg(executable).args(arguments);
-    command.env(block::ENV_REGISTRY, &fleet.state.registry).env(crate::context::ENV_FLEET, fleet.layout.root());
+    command
+        .env(block::ENV_REGISTRY, &fleet.state.registry)
+        .env(crate::context::options::ENV_FLEET, fleet.layout.root());
     Ok(command)
 }
 
 /// Whether a command talks to listeners of a fleet.
 fn needs_fleet_network(command: &Command) -> bool {
     match command {
-        Command::Trust(TrustCommand::Peers(_)) => true,
+        Command::Trust(TrustCommand::Peers(_) | TrustCommand::Accept(_)) => true,
         // It moves by itself, after it has opened the browser.
         Command::Dashboard(_) => false,
         Command::Demo(_)

@@ -11,6 +11,7 @@ use crate::config::Acceptance;
 use crate::exports::conditions::{self, ConditionState};
 use crate::exports::signed_exports::SignedExports;
 use crate::facts::RemoteFacts;
+use crate::imports::Reason;
 
 pub(super) fn exports(signed: &SignedExports, facts: &RemoteFacts, local: &LocalCluster) -> Exports {
     let signed_exports = signed.exports();
@@ -75,6 +76,10 @@ pub(super) fn imports(facts: &RemoteFacts, acceptance: Acceptance) -> Imports {
         name: refused.refusal.name.clone(),
         reason: refused.refusal.reason.as_str().to_owned(),
         message: refused.refusal.to_string(),
+        fingerprints: match &refused.refusal.reason {
+            Reason::NotAccepted(offered) => offered.split(' ').map(str::to_owned).collect(),
+            _ => Vec::new(),
+        },
         revision: refused.revision,
     });
     let awaited = facts.history.awaited.iter().map(|(cluster, awaited)| (cluster.to_string(), awaited.describe()));

@@ -116,6 +116,11 @@ impl HubClient {
         Ok(())
     }
 
+    /// Begins the next call with the node at this address, if it is known.
+    pub fn prefer(&self, address: &str) {
+        self.with_nodes(|nodes| nodes.prefer(address));
+    }
+
     /// The addresses that are known now.
     pub fn addresses(&self) -> Vec<String> {
         self.with_nodes(|nodes| nodes.addresses())
@@ -207,10 +212,11 @@ impl HubClient {
             None => self.node(address.to_owned())?,
         };
         let mut rpc = rpc(node.channel);
-        match with_timeout(ATTEMPT_TIMEOUT, rpc.status(request)).await {
+        let within = self.deadline.min(ATTEMPT_TIMEOUT);
+        match with_timeout(within, rpc.status(request)).await {
             Ok(response) => Ok(response.into_inner()),
             Err(status) if is_retriable(&status) => {
-                Err(HubError::Unreachable { address: node.address, within: ATTEMPT_TIMEOUT, source: Box::new(status) })
+                Err(HubError::Unreachable { address: node.address, within, source: Box::new(status) })
             }
             Err(status) => Err(HubError::refused(&status)),
         }
@@ -336,7 +342,7 @@ impl HubClient {
                 let started = Instant::now();
                 match with_timeout(left, send(node.channel.clone(), request.clone())).await {
                     Ok(response) => {
-                        self.with_nodes(|nodes| nodes.prefer(&node.address));
+                        self.prefer(&node.address);
                         return Ok((node, response.into_inner()));
                     }
                     Err(status) if is_retriable(&status) => {

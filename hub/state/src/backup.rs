@@ -6,6 +6,7 @@
 //! | 4 | the version of this format, big endian |
 //! | 8 | the length of the body, big endian |
 //! | | the body, postcard: [`Metadata`], then the rows, each in the form of its feature level |
+//! | | in version 2, also in the body: the hashes of the hub's roots |
 //! | 32 | SHA-256 of all before it |
 //!
 //! Later versions change only the body, so that a damaged file is not taken for a newer one.
@@ -24,7 +25,9 @@ use crate::state::State;
 pub const RESTORE_FILE: &str = "restore.backup";
 
 const MAGIC: &[u8; 8] = b"ISTHBKUP";
-const VERSION: u32 = 1;
+const VERSION: u32 = 2;
+/// The version of a file without the hub's roots, which is what nodes write and read.
+const VERSION_WITHOUT_ROOTS: u32 = 1;
 const HEADER_BYTES: usize = 20;
 const CHECKSUM_BYTES: usize = 32;
 
@@ -38,6 +41,8 @@ pub struct Backup {
     pub metadata: Metadata,
     /// The replicated state at the time of the backup.
     pub state: State,
+    /// The hashes of the hub's roots, which tell two hubs with the same mesh ID apart. Empty if they are not recorded.
+    pub hub_roots: Vec<String>,
 }
 
 /// What a backup says beside the state.
@@ -98,7 +103,7 @@ pub enum BackupError {
     #[error("it is damaged: its checksum does not match\nhint: copy it again, or use another backup")]
     Checksum,
     /// A later release wrote it.
-    #[error("it has version {0}, and this build reads version {VERSION}\nhint: use the release that wrote it")]
+    #[error("it has version {0}, and this build reads up to version {VERSION}\nhint: use the release that wrote it")]
     Version(u32),
     /// It is as it was written, but does not decode.
     #[error("its content does not decode\nhint: use another backup")]
@@ -119,22 +124,31 @@ impl Backup {
     pub fn encode(&self, sha256: Sha256) -> Vec<u8> {
         let body = Body { metadata: self.metadata.clone(), rows: self.state.rows() };
         // Plain postcard: the header has the version.
-        let body = format::encode(FeatureLevel::INITIAL, &body);
-        let mut file = [&MAGIC[..], &VERSION.to_be_bytes(), &(body.len() as u64).to_be_bytes(), &body].concat();
+        let (version, body) = match self.hub_roots.is_empty() {
+            true => (VERSION_WITHOUT_ROOTS, format::encode(FeatureLevel::INITIAL, &body)),
+            false => (VERSION, format::encode(FeatureLevel::INITIAL, &(body, &self.hub_roots))),
+        };
+
+        let mut file = [&MAGIC[..], &version.to_be_bytes(), &(body.len() as u64).to_be_bytes(), &body].concat();
         file.extend(sha256(&file));
         file
     }
 
     /// Checks a file, loads its state and validates it.
     pub fn decode(file: &[u8], sha256: Sha256) -> Result<Self, BackupError> {
-        let Ok((Body { metadata, rows }, [])) = postcard::take_from_bytes(checked_body(file, sha256)?) else {
-            return Err(BackupError::Malformed);
+        let decoded = match checked_body(file, sha256)? {
+            (VERSION_WITHOUT_ROOTS, body) => postcard::take_from_bytes(body).map(|(it, rest)| ((it, Vec::new()), rest)),
+            (VERSION, body) => postcard::take_from_bytes(body),
+            (other, _) => return Err(BackupError::Version(other)),
         };
-        Ok(Self { metadata, state: State::from_rows(rows)? })
+
+        let Ok(((Body { metadata, rows }, hub_roots), [])) = decoded else { return Err(BackupError::Malformed) };
+        Ok(Self { metadata, state: State::from_rows(rows)?, hub_roots })
     }
 }
 
-fn checked_body(file: &[u8], sha256: Sha256) -> Result<&[u8], BackupError> {
+/// The version and the body of a complete file.
+fn checked_body(file: &[u8], sha256: Sha256) -> Result<(u32, &[u8]), BackupError> {
     if !file.starts_with(MAGIC) && !MAGIC.starts_with(file) {
         return Err(BackupError::NotABackup);
     }
@@ -149,8 +163,5 @@ fn checked_body(file: &[u8], sha256: Sha256) -> Result<&[u8], BackupError> {
     if checksum != sha256(&file[..HEADER_BYTES + length]) {
         return Err(BackupError::Checksum);
     }
-    match u32::from_be_bytes(*version) {
-        VERSION => Ok(body),
-        other => Err(BackupError::Version(other)),
-    }
+    Ok((u32::from_be_bytes(*version), body))
 }

@@ -4,7 +4,9 @@ use std::path::PathBuf;
 
 use clap::Subcommand;
 
-use super::hub_nodes::{AddNode, IssueNode, NamedNode, Recover, ReplaceNode, Restore, TakeBackup, Verify};
+use super::hub_nodes::{
+    AddNode, IssueNode, PromoteNode, Recover, RemoveNode, ReplaceNode, Restore, TakeBackup, Verify,
+};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum HubCommand {
@@ -27,9 +29,9 @@ pub(crate) enum HubCommand {
     /// Add a node, which becomes a voter once it has caught up
     Add(AddNode),
     /// Promote a learner to a voter
-    Promote(NamedNode),
+    Promote(PromoteNode),
     /// Remove a node permanently; fails if the hub would lose quorum
-    Remove(NamedNode),
+    Remove(RemoveNode),
     /// Replace a lost node with a new, empty node. Run it again to resume after an interruption
     Replace(ReplaceNode),
     /// Back up the hub's state to a file

@@ -10,7 +10,9 @@ use hub_state::backup::Addresses;
 
 use super::duration::parse_duration;
 use super::kubernetes::PlatformOptions;
+use crate::consent::Consent;
 use crate::kubernetes::manifests::{API_PORT, ServiceType};
+use crate::kubernetes::values::Patch;
 
 const ADDRESS: &str = "HOST[:PORT[,HOST:PORT]]";
 
@@ -40,6 +42,8 @@ pub(crate) struct AddNode {
     #[command(flatten)]
     pub(crate) timeout: Timeout,
     #[command(flatten)]
+    pub(crate) consent: Consent,
+    #[command(flatten)]
     pub(crate) cluster: NewCluster,
 }
 
@@ -64,6 +68,16 @@ pub(crate) struct NewCluster {
 }
 
 impl NewCluster {
+    /// The flags as a patch to the values.
+    pub(crate) fn patch(&self) -> Patch {
+        Patch::of_flags(serde_json::json!({
+            "image": self.image,
+            "serviceType": self.service_type,
+            "storageClass": self.storage_class,
+            "imagePullSecrets": self.platform.image_pull_secrets,
+        }))
+    }
+
     /// Fails if any of these options is given. Call this for a `place` that already has nodes, where the options would
     /// be ignored.
     pub(crate) fn check_absent(&self, place: &str) -> anyhow::Result<()> {
@@ -87,9 +101,8 @@ pub(crate) struct Recover {
     /// Kubeconfig context of the cluster whose nodes become the hub
     #[arg(long, value_name = "CONTEXT")]
     pub(crate) on: String,
-    /// Only say what may be lost
-    #[arg(long)]
-    pub(crate) dry_run: bool,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
     #[command(flatten)]
     pub(crate) timeout: Timeout,
 }
@@ -104,9 +117,28 @@ pub(crate) struct NamedNode {
 }
 
 #[derive(Debug, Args)]
+pub(crate) struct PromoteNode {
+    #[command(flatten)]
+    pub(crate) node: NamedNode,
+    /// Show what would change, and change nothing
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct RemoveNode {
+    #[command(flatten)]
+    pub(crate) node: NamedNode,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
+}
+
+#[derive(Debug, Args)]
 pub(crate) struct ReplaceNode {
     #[command(flatten)]
     pub(crate) node: NamedNode,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
     #[command(flatten)]
     pub(crate) address: NodeAddress,
     #[command(flatten)]
@@ -140,6 +172,8 @@ pub(crate) struct Restore {
     pub(crate) directories: NodeDirectories,
     #[command(flatten)]
     pub(crate) timeout: Timeout,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
     #[command(flatten)]
     pub(crate) cluster: NewCluster,
 }

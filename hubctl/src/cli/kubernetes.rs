@@ -5,9 +5,9 @@ use injection::Revision;
 use mesh::model::Namespace;
 
 use super::duration::parse_duration;
+use crate::consent::Consent;
 use crate::kubernetes::manifests::ServiceType;
-use crate::kubernetes::settings::Workloads;
-use crate::kubernetes::values_file::{Settings, ValuesFile};
+use crate::kubernetes::values::{Installer, Patch};
 use crate::manifests;
 
 /// The default container image, which has all binaries of this version. `deploy/release.sh` sets the variable.
@@ -27,15 +27,14 @@ pub(crate) struct Install {
 
 #[derive(Debug, Args)]
 pub(crate) struct InstallProfile {
-    /// Istio IstioOperator file; `-` reads standard input. Later files override earlier files
+    /// Istio IstioOperator file; `-` reads standard input. Later files override earlier files, and what they omit stays as installed
     #[arg(short = 'f', long = "filename", value_name = "FILE")]
     pub(crate) files: Vec<std::path::PathBuf>,
     /// Set one IstioOperator spec field, overriding the files, such as profile=demo. The profiles are minimal, default
     /// and demo
     #[arg(short = 's', long = "set", value_name = "PATH=VALUE", value_parser = parse_pair)]
     pub(crate) settings: Vec<(String, String)>,
-    /// Isthmus container image. Without -f and --set, a member cluster keeps its profile [default: the installed image,
-    /// otherwise the image of this version]
+    /// Isthmus container image [default: the installed image, otherwise the image of this version]
     #[arg(long)]
     pub(crate) image: Option<String>,
     /// Only install or update the agents of this revision, using --image. They run alongside the other agents and serve
@@ -43,12 +42,11 @@ pub(crate) struct InstallProfile {
     #[arg(short, long, value_name = "NAME", value_parser = parse_revision)]
     #[arg(requires = "image", conflicts_with_all = ["files", "settings", "PlatformOptions"])]
     pub(crate) revision: Option<Revision>,
-    /// Addresses of the hub's API, for a cluster that cannot reach the hub since it moved. Without -f and --set, the
-    /// cluster keeps its profile
+    /// Addresses of the hub's API, for a cluster that cannot reach the hub since it moved
     #[arg(long = "hub-address", value_name = "HOST:PORT", value_delimiter = ',', conflicts_with = "revision")]
     pub(crate) hub_addresses: Vec<String>,
-    /// Let the agent deploy pods and a Service for each Gateway of the Gateway API in every namespace; see docs/install/gateway-api.md.
-    /// Without -f and --set, the cluster keeps its profile [default: the installed setting, otherwise false]
+    /// Let the agent deploy pods and a Service for each Gateway of the Gateway API in every namespace; see docs/install/gateway-api.md
+    /// [default: the installed setting, otherwise false]
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     #[arg(conflicts_with = "revision")]
     pub(crate) managed_gateways: Option<bool>,
@@ -60,12 +58,11 @@ pub(crate) struct InstallProfile {
     /// Continue even if the preflight check finds an error
     #[arg(long)]
     pub(crate) skip_preflight: bool,
-    /// Show the diff without changing anything
-    #[arg(long)]
-    pub(crate) dry_run: bool,
-    /// Do not prompt for confirmation
-    #[arg(short = 'y', long)]
-    pub(crate) skip_confirmation: bool,
+    /// Print the values as for the Helm chart, instead of installing
+    #[arg(long, conflicts_with_all = ["dry_run", "revision"])]
+    pub(crate) helm_values: bool,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
     /// How long to wait until everything is ready, such as 5m. The time in which new pods wait for load balancers does not count
     #[arg(long, default_value = "5m", value_parser = parse_duration)]
     pub(crate) timeout: u64,
@@ -84,6 +81,9 @@ pub(crate) struct InstallDns {
     /// Kubeconfig context of the cluster
     #[arg(long, value_name = "NAME")]
     pub(crate) context: String,
+    /// Show what would change, and change nothing
+    #[arg(long)]
+    pub(crate) dry_run: bool,
     /// How long to wait for the cluster's DNS to answer, such as 5m
     #[arg(long, default_value = "5m", value_parser = parse_duration)]
     pub(crate) timeout: u64,
@@ -94,9 +94,9 @@ pub(crate) struct InstallHub {
     /// Kubeconfig context of the cluster, as listed by `kubectl config get-contexts`
     #[arg(long, value_name = "NAME")]
     pub(crate) context: String,
-    /// Mesh ID
-    #[arg(long, default_value = InstallHub::MESH_ID)]
-    pub(crate) mesh_id: String,
+    /// Mesh ID [default: the installed ID, otherwise mesh]
+    #[arg(long)]
+    pub(crate) mesh_id: Option<String>,
     /// Number of voting hub nodes: 3 tolerate one failure, 5 tolerate two [default: 1, or the number already installed]
     #[arg(long, value_parser = ["1", "3", "5"])]
     pub(crate) voters: Option<String>,
@@ -125,7 +125,7 @@ impl InstallHub {
 
 #[derive(Debug, Default, Args)]
 pub(crate) struct GatewayOptions {
-    /// Number of east-west gateways; each has a dedicated address [default: 2]
+    /// Number of east-west gateways; each has a dedicated address [default: the installed number, otherwise 2]
     #[arg(long = "gateways", value_name = "N")]
     #[arg(value_parser = clap::value_parser!(u16).range(1..=64))]
     pub(crate) replicas: Option<u16>,
@@ -185,9 +185,12 @@ pub(crate) struct InstallOptions {
     /// Continue even if the preflight check finds an error
     #[arg(long)]
     pub(crate) skip_preflight: bool,
-    /// Print the manifests for `kubectl apply -f -` instead of applying them
+    /// Show what would change, and print the manifests for `kubectl apply -f -` instead of applying them
     #[arg(long)]
     pub(crate) dry_run: bool,
+    /// Do not ask before something is removed or exposed; needed for that without a terminal
+    #[arg(short = 'y', long)]
+    pub(crate) skip_confirmation: bool,
     /// Print Helm chart values instead of installing. For a hub, the namespace and the keys are still applied
     #[arg(long, conflicts_with = "dry_run")]
     pub(crate) helm_values: bool,
@@ -198,31 +201,27 @@ pub(crate) struct InstallOptions {
 
 #[derive(Debug, Default, Args)]
 pub(crate) struct PlatformOptions {
-    /// File with settings for pods, Services and components, such as tolerations and load balancer annotations; see
-    /// docs/install/settings.md. It replaces the settings of an earlier installation [default: those settings]
+    /// File with values, as for the Helm chart; see docs/install/settings.md. What it omits stays as installed, and `null`
+    /// removes a key. Later files override earlier files
     #[arg(long, value_name = "FILE")]
-    pub(crate) values: Option<std::path::PathBuf>,
+    pub(crate) values: Vec<std::path::PathBuf>,
+    /// Begin from the defaults instead of the installed values
+    #[arg(long)]
+    pub(crate) reset_values: bool,
     /// Secret with which to pull the image, also for sidecars. It must exist in each namespace that runs the image
     #[arg(long = "image-pull-secret", value_name = "NAME", value_delimiter = ',')]
     pub(crate) image_pull_secrets: Vec<String>,
 }
 
 impl PlatformOptions {
-    /// The settings in the file of `--values`.
-    pub(crate) fn read<T: Settings>(&self) -> anyhow::Result<Option<ValuesFile<T>>> {
-        self.values.as_deref().map(|path| ValuesFile::read(&manifests::read_one(path)?)).transpose()
-    }
-
-    /// Applies `--image-pull-secret`.
-    pub(crate) fn set_pull_secrets(&self, workloads: &mut Workloads) {
-        if !self.image_pull_secrets.is_empty() {
-            workloads.image_pull_secrets.clone_from(&self.image_pull_secrets);
-        }
+    /// The files of `--values`.
+    pub(crate) fn read(&self) -> anyhow::Result<Vec<Patch>> {
+        self.values.iter().map(|path| Patch::of_file(&manifests::read_one(path)?)).collect()
     }
 
     /// Whether any of the flags is present.
     pub(crate) fn is_given(&self) -> bool {
-        self.values.is_some() || !self.image_pull_secrets.is_empty()
+        !self.values.is_empty() || self.reset_values || !self.image_pull_secrets.is_empty()
     }
 }
 
@@ -236,6 +235,14 @@ pub(crate) struct Preflight {
 }
 
 impl InstallOptions {
+    pub(crate) fn consent(&self) -> Consent {
+        Consent { dry_run: self.dry_run, skip_confirmation: self.skip_confirmation }
+    }
+
+    pub(crate) fn installer(&self) -> Installer {
+        if self.helm_values { Installer::Helm } else { Installer::Hubctl }
+    }
+
     /// Whether obstacles are only warnings. Manifests that are printed may be applied later, or by somebody else.
     pub(crate) fn skips_preflight(&self) -> bool {
         self.skip_preflight || self.dry_run || self.helm_values
@@ -271,6 +278,11 @@ pub(crate) struct Uninstall {
     /// Remove only the agents of this revision; no namespace or pod may still use it
     #[arg(short, long, value_name = "NAME", value_parser = parse_revision, conflicts_with_all = ["hub", "crds"])]
     pub(crate) revision: Option<Revision>,
+    /// Uninstall without asking, even if the cluster is still a member or the hub still has members
+    #[arg(long, conflicts_with = "revision")]
+    pub(crate) force: bool,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }
 
 #[derive(Debug, Args)]
@@ -304,6 +316,7 @@ mod tests {
             platform: PlatformOptions::default(),
             skip_preflight: false,
             dry_run: false,
+            skip_confirmation: false,
             helm_values: false,
             timeout: 1,
         };

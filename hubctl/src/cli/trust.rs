@@ -15,20 +15,26 @@ pub(crate) enum TrustCommand {
     /// Print the fingerprint of a cluster's CA, for the operators of other clusters
     Fingerprint(OwnCluster),
     /// Trust another cluster's CA, replacing the CA currently known for that cluster name
-    Accept {
-        /// Name of the other cluster
-        name: String,
-        /// Output of `trust fingerprint` in the other cluster, `sha256:…`
-        #[arg(long, required_unless_present = "scope")]
-        fingerprint: Option<String>,
-        /// Accept a wider scope of the other cluster instead, by the digest that `hubctl check` shows
-        #[arg(long, value_name = "DIGEST", conflicts_with = "fingerprint")]
-        scope: Option<String>,
-        #[command(flatten)]
-        own: OwnCluster,
-    },
+    Accept(Accept),
     #[command(flatten)]
     Peers(super::peer_trust::PeerTrustCommand),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Accept {
+    /// Name of the other cluster
+    pub(crate) name: String,
+    /// Output of `trust fingerprint` in the other cluster, `sha256:…`
+    #[arg(long, required_unless_present = "scope")]
+    pub(crate) fingerprint: Option<String>,
+    /// Accept a wider scope of the other cluster instead, by the digest that `hubctl check` shows
+    #[arg(long, value_name = "DIGEST", conflicts_with = "fingerprint")]
+    pub(crate) scope: Option<String>,
+    /// Accept the fingerprint even if the other cluster does not offer that CA yet
+    #[arg(long, conflicts_with = "scope")]
+    pub(crate) force: bool,
+    #[command(flatten)]
+    pub(crate) own: OwnCluster,
 }
 
 #[derive(Debug, Args)]

@@ -49,7 +49,12 @@ pub(super) async fn run(context: &Context, options: &Analyze) -> Result<u8> {
     if !refused.is_empty() {
         return Err(manifests::refusal(&refused));
     }
-    Ok(u8::from(findings::has_error(shown.iter().map(|(_, finding)| *finding))))
+
+    // The findings about one cluster do not need the others.
+    let has_clusters = options.all_clusters || options.cluster.is_some();
+    let lacks_cluster = has_clusters && context.installation().await?.warn_of_unreadable(None);
+    let is_incomplete = lacks_cluster && options.all_clusters;
+    Ok(u8::from(is_incomplete || findings::has_error(shown.iter().map(|(_, finding)| *finding))))
 }
 
 /// The clusters to analyze, and the only one whose findings are reported, if there is one.

@@ -15,6 +15,7 @@ mod production;
 mod requests;
 mod source;
 mod states;
+mod summary;
 mod unmeshed_clients;
 mod versions;
 
@@ -24,30 +25,28 @@ use self::probe::{Finding, Verdict, run_all};
 #[cfg(fleets)]
 pub(super) use self::source::storage_problem;
 use crate::context::Context;
-use crate::installation::{Cluster, Installation};
+use crate::installation::Cluster;
 use crate::output::{self, Table, note};
 
 pub(super) async fn run(context: &Context, is_production: bool) -> Result<u8> {
-    let installation = match context.find_installation().await? {
-        Some(installation) => installation,
-        None if context.operator().is_ok() => {
-            note("only the hub is checked; select the clusters with --context or --installation");
-            Installation::of_contexts(&[]).await?
-        }
-        None => context.installation().await?,
-    };
+    if !context.has_installation() {
+        context.operator().map(drop).or_else(|_| context.require_clusters())?;
+        note("only the hub is checked; select the clusters with --context or --installation");
+    }
+
+    let installation = context.readable_clusters().await?;
     let mut findings = run_all(hops::checks(context, &installation).await).await;
     if is_production {
         findings.extend(Box::pin(production::findings(context, &installation)).await);
     }
     let mut table = Table::new(&["", "HOP", "SEEN"]);
-    for finding in &findings {
+    for finding in summary::rows(&findings) {
         let mark = match finding.verdict {
             Verdict::Ok => "ok",
             Verdict::Warn | Verdict::NotForwarded => "warn",
             Verdict::Fail => "FAIL",
         };
-        table.row([mark.to_owned(), finding.hop.clone(), finding.detail.clone()]);
+        table.row([mark.to_owned(), finding.hop, finding.detail]);
     }
     output::print(context.output, &table, &findings)?;
     if findings.iter().any(|finding| finding.verdict == Verdict::NotForwarded) {

@@ -33,10 +33,7 @@ pub(super) async fn run(context: &Context, options: Dashboard) -> Result<u8> {
 }
 
 async fn open(context: &Context, options: &Dashboard) -> Result<()> {
-    // Another fleet may start later.
-    let fleet = context.selected_fleet()?;
-    let context = Context { fleet: fleet.map(|fleet| fleet.directory().to_owned()), ..context.clone() };
-    let installation = context.partial_installation().await?;
+    let installation = context.installation().await?;
     let inherited: Option<TcpListener> = cfg_select! {
         fleets => crate::reexec::inherited_listener()?,
         _ => None,
@@ -59,14 +56,14 @@ async fn open(context: &Context, options: &Dashboard) -> Result<()> {
             }
             #[cfg(fleets)]
             let listener =
-                crate::reexec::enter_with_listener(&context, listener, Some(ENV_TICKET).zip(ticket.as_deref()))?;
+                crate::reexec::enter_with_listener(context, listener, Some(ENV_TICKET).zip(ticket.as_deref()))?;
             (listener, ticket)
         }
     };
     let (port, token) = (listener.local_addr()?.port(), access::secret()?);
     output::text(&format!("{}\n", console_url(port, &token)))?;
     note("serving the console; press Ctrl-C to stop");
-    serve::run(asynchronous(listener)?, Access::new(token, ticket), api::Api::new(context, installation)).await
+    serve::run(asynchronous(listener)?, Access::new(token, ticket), api::Api::new(context.clone(), installation)).await
 }
 
 async fn forward(found: addon::Found, options: &Dashboard) -> Result<()> {

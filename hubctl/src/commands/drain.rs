@@ -3,7 +3,7 @@
 mod callers;
 mod forecast;
 mod open;
-mod policies;
+pub(super) mod policies;
 mod remains;
 mod sites;
 mod times;
@@ -22,6 +22,7 @@ use serde_json::json;
 
 use crate::cli::Drain;
 use crate::context::Context;
+use crate::failure;
 use crate::installation::{Cluster, Installation};
 use crate::output::{self, note};
 use forecast::Forecast;
@@ -33,7 +34,7 @@ const AGENT_TIMEOUT: Duration = Duration::from_secs(10);
 pub(super) async fn run(context: &Context, options: Drain) -> Result<u8> {
     let cluster = ClusterName::new(options.name.clone())?;
     if options.dry_run {
-        return dry_run(context, &cluster).await;
+        return dry_run(context, &cluster, &options).await;
     }
 
     let over = options.over;
@@ -43,8 +44,8 @@ pub(super) async fn run(context: &Context, options: Drain) -> Result<u8> {
     }
 
     let client = super::cluster::client(context, &options.credential, &cluster).await?;
-    if options.wait && !context.has_installation() {
-        context.installation().await?;
+    if options.wait {
+        context.require_clusters()?;
     }
     if options.all && !options.force {
         sites::check_other_site(context, &client, cluster.as_str()).await?;
@@ -60,7 +61,8 @@ pub(super) async fn run(context: &Context, options: Drain) -> Result<u8> {
 
     let mut is_done = true;
     if options.wait {
-        let remains = wait::until_idle(&context.partial_installation().await?, cluster.as_str(), &options).await;
+        // The checks before the drain did not wait long for a silent cluster.
+        let remains = wait::until_idle(&context.current_installation().await?, cluster.as_str(), &options).await;
         is_done = remains.is_idle();
         if !context.output.is_document() {
             remains.print()?;
@@ -81,7 +83,7 @@ pub(super) async fn run(context: &Context, options: Drain) -> Result<u8> {
 
 /// A cluster that does not answer may be the reason for the evacuation, so it does not prevent one.
 async fn check_evacuation(context: &Context, cluster: &ClusterName, is_forced: bool) -> Result<()> {
-    let asking = async { forecast(context, &context.partial_installation().await?, cluster, ANSWER_TIMEOUT).await };
+    let asking = async { forecast(context, &context.installation().await?, cluster, ANSWER_TIMEOUT).await };
     let Ok(Ok(forecast)) = tokio::time::timeout(2 * ANSWER_TIMEOUT, Box::pin(asking)).await else {
         note(&format!("warning: cannot tell which services and policies depend on {cluster}; try --dry-run"));
         return Ok(());
@@ -122,10 +124,10 @@ fn announce(cluster: &ClusterName, Drain { over, all, drill, .. }: &Drain) {
     note(&format!("run `hubctl clusters` to see the progress, or `hubctl undrain {cluster}` to stop draining"));
 }
 
-/// Prints what would happen to each service if the cluster were switched off. The exit code is 1 if the outcomes of the
-/// services are incomplete.
-async fn dry_run(context: &Context, cluster: &ClusterName) -> Result<u8> {
-    let installation = context.partial_installation().await?;
+/// Prints what would happen to each service if the cluster were switched off. The exit code is 1 if a service would
+/// fail, if the outcomes are incomplete, or if the evacuation would be rejected.
+async fn dry_run(context: &Context, cluster: &ClusterName, options: &Drain) -> Result<u8> {
+    let installation = context.installation().await?;
     let mut forecast = forecast(context, &installation, cluster, AGENT_TIMEOUT).await?;
     if let Ok(own) = installation.cluster(cluster.as_str()) {
         let streams = open::streams(own, true).await;
@@ -138,7 +140,18 @@ async fn dry_run(context: &Context, cluster: &ClusterName) -> Result<u8> {
     if forecast.failing.is_empty() && forecast.is_complete() {
         note(&format!("no service fails if {cluster} is switched off"));
     }
-    Ok(u8::from(!forecast.is_complete()))
+
+    let mut is_rejected = false;
+    if options.all && !options.force {
+        is_rejected = !forecast.unprotected.is_empty();
+        if let Ok(hub) = context.hub()
+            && let Err(error) = sites::check_other_site(context, &hub, cluster.as_str()).await
+        {
+            note(&failure::describe(&error));
+            is_rejected = true;
+        }
+    }
+    Ok(u8::from(is_rejected || !forecast.failing.is_empty() || !forecast.is_complete()))
 }
 
 async fn forecast(

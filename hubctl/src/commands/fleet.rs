@@ -22,6 +22,7 @@ use hint::Hint;
 use crate::cli::{FleetCommand, Up};
 use crate::context::Context;
 use crate::output::{self, Table, note};
+use crate::selection::known;
 
 /// How long a restarted process may take until it is ready.
 const START_TIMEOUT: Duration = Duration::from_secs(30);
@@ -83,7 +84,7 @@ async fn bring_up(context: &Context, options: Up) -> Result<u8> {
         return Err(Hint::error(message, "add --ground kind"));
     }
     let binaries = handle::find_binaries()?;
-    let named = options.dir.or_else(|| context.fleet_option().map(Path::to_owned));
+    let named = options.dir.or_else(|| context.options().fleet.clone());
     let directory = std::path::absolute(named.unwrap_or_else(|| default_directory(&file.name)))?;
     let place = format!("new fleet {} in {}", file.name, directory.display());
     // Empty clusters have no mesh until `install hub` names one.
@@ -119,6 +120,7 @@ async fn bring_up(context: &Context, options: Up) -> Result<u8> {
             fleet.layout.kubeconfig().display()
         ));
     }
+    note_selection(context, &directory);
     if no_install {
         return Ok(0);
     }
@@ -129,8 +131,26 @@ async fn bring_up(context: &Context, options: Up) -> Result<u8> {
     Ok(0)
 }
 
+/// Says how to select a new fleet, unless the next command will find it anyway.
+fn note_selection(context: &Context, directory: &Path) {
+    let options = context.options();
+    let is_selected = match options.fleet.as_deref().filter(|_| options.fleet_option().is_none()) {
+        Some(named) => std::path::absolute(named).is_ok_and(|named| named == directory),
+        None => known::meshes().is_ok_and(|known| known.len() <= 1),
+    };
+
+    if options.operator.is_some() || !options.named_contexts().is_empty() {
+        note(&format!("the environment selects another mesh; to use this fleet, pass --fleet {}", directory.display()));
+    } else if !is_selected {
+        note(&format!(
+            "this machine knows another mesh; to use this fleet: export ISTHMUS_FLEET={}",
+            directory.display()
+        ));
+    }
+}
+
 async fn take_down(context: &Context, directory: Option<PathBuf>) -> Result<u8> {
-    let directory = match directory.or_else(|| context.fleet.clone()) {
+    let directory = match directory.or_else(|| context.options().fleet.clone()) {
         Some(directory) => directory,
         None => Fleet::only()?.layout.root().to_owned(),
     };

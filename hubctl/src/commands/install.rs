@@ -17,24 +17,27 @@ use mesh::model::MeshId;
 use tokio::time::Instant;
 
 use crate::cli::{IMAGE, InstallHub};
+use crate::consent::Proposal;
 use crate::context::Context;
 use crate::hub_nodes::places;
-use crate::kubernetes::charts::{self, HubValues};
 use crate::kubernetes::client::{connect, explain};
 use crate::kubernetes::home::{Address, Home, HubInstallation, other_nodes};
-use crate::kubernetes::manifests::{HUB_NAMESPACE, Hub, ServiceType, hub_secret_name};
-use crate::kubernetes::object::to_yaml;
+use crate::kubernetes::manifests::{HUB_NAMESPACE, Hub, ServiceType, hub_secret_name, voter_services};
+use crate::kubernetes::object::{Object, to_yaml};
 use crate::kubernetes::preflight::{self, Facts};
 use crate::kubernetes::settings::HubSettings;
-use crate::kubernetes::{apply, hub_address, hub_move, hub_plan, hub_restart, neighbours, values_file, wait};
+use crate::kubernetes::values::{self, HubValues, Patch, without_nulls};
+use crate::kubernetes::{apply, changes, hub_address, hub_move, hub_plan, hub_restart, neighbours, risks, wait};
 use crate::output::{self, note};
 
 /// The value of `--address` that stands for the addresses of the hub's Services or nodes.
 const AUTO: &str = "auto";
 
-/// `given` replaces the settings of `--values`.
-pub(super) async fn hub(context: &Context, options: InstallHub, given: Option<HubSettings>) -> Result<u8> {
-    let given = given.map_or_else(|| options.install.platform.read(), |settings| Ok(Some(settings.into())))?;
+/// `patches` come before the files of `--values`.
+pub(super) async fn hub(context: &Context, options: InstallHub, mut patches: Vec<Patch>) -> Result<u8> {
+    patches.extend(options.install.platform.read()?);
+    patches.push(options.patch());
+
     let client = connect(&options.context).await?;
     if !options.install.helm_values {
         neighbours::refuse_helm(&client, "hub", "change it with `helm upgrade`; --helm-values prints its values")
@@ -43,81 +46,173 @@ pub(super) async fn hub(context: &Context, options: InstallHub, given: Option<Hu
     let cluster_uid = hub_plan::cluster_uid(&client).await?;
     let hosting = Home::hosted_on(&options.context, &cluster_uid, places::home_of(context).ok())?;
     let home = hosting.as_ref().map_or_else(|| Home::of_context(&options.context), |(home, _)| Ok(home.clone()))?;
-    let deadline = Instant::now() + Duration::from_secs(options.install.timeout);
     let earlier = earlier(&client, &home, hosting.map(|(_, record)| record), &cluster_uid, &options).await?;
 
     let facts = Facts::gather(&client).await?;
-    let is_new = earlier.is_none();
-    let mut installation = match earlier {
-        Some(installation) => installation,
+    let mut installation = match &earlier {
+        Some(installation) => installation.clone(),
         None => new_installation(&client, &home, (cluster_uid, &facts), &options).await?,
     };
-    values_file::apply(given, &mut installation.settings)?;
-    options.install.platform.set_pull_secrets(&mut installation.settings.workloads);
-    installation.settings.check()?;
-    let voters = if is_new { voter_count(&options)?.unwrap_or(1) } else { installation.voters.len() as u64 };
-    let has_new_type = options.service_type.is_some_and(|wanted| wanted != installation.service_type);
-    installation.service_type = options.service_type.unwrap_or(installation.service_type);
-    let obstacles = preflight::of_hub(&facts, &installation, voters, is_new);
+    let values = configure(&mut installation, earlier.as_ref(), &facts, &patches, &options)?;
+    let voters = earlier.as_ref().map_or(voter_count(&options)?.unwrap_or(1), |it| it.voters.len() as u64);
+    let obstacles = preflight::of_hub(&facts, &installation, voters, earlier.is_none());
     preflight::report(&facts, obstacles, options.install.skips_preflight())?;
 
-    let before = installation.voters.clone();
-    if is_new || has_new_type || !options.addresses.is_empty() {
-        installation.voters = addresses(&client, (&installation, &facts), &options, voters, deadline).await?;
+    // The address of a load balancer is known only once its Service is applied, so the operator must agree first.
+    let needs_addresses = earlier.as_ref().is_none_or(|it| it.service_type != installation.service_type);
+    let needs_addresses = needs_addresses || !options.addresses.is_empty();
+    let known = needs_addresses.then(|| known_addresses(&installation, &facts, &options, voters)).transpose()?;
+    if let Some(Some(addresses)) = &known {
+        installation.voters.clone_from(addresses);
         hub_address::set_join_addresses(&mut installation.voters, &options.join_addresses)?;
     }
 
-    if !is_new && !options.install.skips_preflight() {
+    if earlier.is_some() && !options.install.skips_preflight() {
         hub_restart::check(&client, &home, &installation).await?;
     }
-    if is_new {
-        make_files(&home, &installation)?;
-    } else if !options.install.dry_run {
-        if installation.voters != before {
-            adopt_addresses(&client, &home, &installation, &options, deadline).await?;
-        }
-        home.save(&installation)?;
+    let proposal = Box::pin(proposal(&client, &home, earlier.as_ref(), &installation, voters, &options)).await?;
+    let is_approved = proposal.is_approved(options.install.consent())?;
+
+    let deadline = Instant::now() + Duration::from_secs(options.install.timeout);
+    if known == Some(None) {
+        installation.voters = hub_plan::load_balancers(&client, &installation, voters, deadline).await?;
+        hub_address::set_join_addresses(&mut installation.voters, &options.join_addresses)?;
     }
-    let hub = hub_plan::plan(&home, &installation)?;
-    if options.install.helm_values {
-        let mut keys = hub.namespace_and_keys()?;
-        // An operator may keep the root of an existing hub offline.
-        match RootDirectory::new(home.path(), &installation.mesh_id).issuer() {
-            Ok(root) => keys.push(Hub::root_key(root.key_pem())?),
-            Err(error) => note(&format!("warning: the root key for certificate renewal was not stored: {error}")),
+    match &earlier {
+        None => make_files(&home, &installation)?,
+        Some(earlier) if is_approved => {
+            if installation.voters != earlier.voters {
+                adopt_addresses(&client, &home, &installation, &options, deadline).await?;
+            }
+            home.save(&installation)?;
         }
-        apply::apply(&client, &keys).await?;
-        output::bytes(charts::to_yaml(&HubValues::new(&hub))?.as_bytes())?;
-        note(&format!(
-            "{HUB_NAMESPACE} has the hub's keys; back up the hub's root, which is in {}",
-            home.path().display()
-        ));
-        return Ok(0);
-    }
-    let objects = hub.objects()?;
-    if options.install.dry_run {
-        output::bytes(to_yaml(&objects)?.as_bytes())?;
-        note(&format!("nothing was applied; the operator's credential for this hub is {}", home.operator().display()));
-        return Ok(0);
+        Some(_) => {}
     }
 
-    let deadline = deadline + wait::until_safe_to_update(&client, "hub").await?;
-    apply::apply(&client, &objects).await?;
-    let deadline = wait::until_ready(&client, &["hub"], deadline).await?;
-    let operator = hub_move::operator_at(&home, &installation)?;
-    let running = hub_move::until_it_answers(&home, &operator, deadline).await?;
-    if hub_move::advertise(&running, &installation).await? {
+    if options.install.helm_values {
+        prepare_for_helm(&client, &home, &installation, values).await
+    } else if is_approved {
+        Box::pin(roll_out(context, &client, &home, &installation, deadline)).await
+    } else {
+        output::bytes(to_yaml(&hub_plan::objects(&home, &installation)?)?.as_bytes())?;
+        note(&format!("the operator's credential for this hub is {}", home.operator().display()));
+        Ok(0)
+    }
+}
+
+/// Applies the files and flags to an installation, and returns its values.
+fn configure(
+    installation: &mut HubInstallation,
+    earlier: Option<&HubInstallation>,
+    facts: &Facts,
+    patches: &[Patch],
+    options: &InstallHub,
+) -> Result<HubValues> {
+    // Values for Helm describe what runs, because Helm upgrades it.
+    if !options.install.helm_values {
+        installation.image = options.install.image_after(&installation.image);
+    }
+    if options.install.platform.reset_values {
+        installation.settings = HubSettings::default();
+    }
+
+    let values = HubValues::patch(installation, default_type(facts, options), patches, options.install.installer())?;
+    match earlier {
+        Some(earlier) => contradiction(earlier, installation, options)?,
+        None => installation.settings.service.keep_internal_on(&facts.platform.load_balancers, &[].into()),
+    }
+    Ok(values)
+}
+
+/// A hub at addresses of the operator gets node ports.
+fn default_type(facts: &Facts, options: &InstallHub) -> ServiceType {
+    if has_addresses(options) { ServiceType::NodePort } else { hub_address::service_type(&facts.nodes) }
+}
+
+fn has_addresses(options: &InstallHub) -> bool {
+    !options.addresses.is_empty() && options.addresses != [AUTO]
+}
+
+/// What the command changes. Helm shows its own changes, but the stored values change now.
+async fn proposal(
+    client: &Client,
+    home: &Home,
+    earlier: Option<&HubInstallation>,
+    installation: &HubInstallation,
+    voters: u64,
+    options: &InstallHub,
+) -> Result<Proposal> {
+    let mut proposal = Proposal { place: options.context.clone(), ..Proposal::default() };
+    if let Some(earlier) = earlier {
+        let [before, after] = [earlier, installation].map(|it| without_nulls(&HubValues::of(it)));
+        proposal.risks = risks::of_values(&before?, &after?);
+    }
+
+    match earlier {
+        _ if options.install.helm_values => {}
+        Some(_) => {
+            let mut changes = changes::of_applying(client, &hub_plan::objects(home, installation)?).await?;
+            changes.retain(|change| change.object.name != hub_plan::RECORD.0);
+            proposal.changes = changes.iter().map(ToString::to_string).collect();
+            proposal.risks.extend(risks::of_changes(changes.iter(), &hub_plan::services(client).await?));
+        }
+        None => {
+            let services =
+                voter_services(installation.service_type, &installation.effective_settings().service, voters);
+            proposal.changes = vec![format!("+ the hub of mesh {} in {HUB_NAMESPACE}", installation.mesh_id)];
+            proposal.changes.extend(risks::exposed(&services.iter().map(Object::new).collect::<Result<Vec<_>>>()?));
+        }
+    }
+    Ok(proposal)
+}
+
+/// Applies what the chart does not have, so that no key is among its values, and prints the values.
+async fn prepare_for_helm(
+    client: &Client,
+    home: &Home,
+    installation: &HubInstallation,
+    values: HubValues,
+) -> Result<u8> {
+    let hub = hub_plan::plan(home, installation)?;
+    let mut objects = hub.namespace_and_keys()?;
+    objects.push(hub_plan::record(installation)?);
+    // An operator may keep the root of an existing hub offline.
+    match RootDirectory::new(home.path(), &installation.mesh_id).issuer() {
+        Ok(root) => objects.push(Hub::root_key(root.key_pem())?),
+        Err(error) => note(&format!("warning: the root key for certificate renewal was not stored: {error}")),
+    }
+    apply::apply(client, &objects).await?;
+
+    output::bytes(values::to_yaml(&HubValues::for_helm(&hub, Some(values)))?.as_bytes())?;
+    note(&format!("{HUB_NAMESPACE} has the hub's keys; back up the hub's root, which is in {}", home.path().display()));
+    Ok(0)
+}
+
+async fn roll_out(
+    context: &Context,
+    client: &Client,
+    home: &Home,
+    installation: &HubInstallation,
+    deadline: Instant,
+) -> Result<u8> {
+    let deadline = deadline + wait::until_safe_to_update(client, "hub").await?;
+    apply::apply(client, &hub_plan::objects(home, installation)?).await?;
+    let deadline = wait::until_ready(client, &["hub"], deadline).await?;
+
+    let operator = hub_move::operator_at(home, installation)?;
+    let running = hub_move::until_it_answers(home, &operator, deadline).await?;
+    if hub_move::advertise(&running, installation).await? {
         note(&format!(
             "the hub has moved, and connected agents have its new addresses. For a cluster that can no longer reach the \
              old ones, run `hubctl install --context <context> --hub-address {}`",
-            hub_move::operator_at_all(&home, &installation)?.api_addresses.join(",")
+            hub_move::operator_at_all(home, installation)?.api_addresses.join(",")
         ));
     }
 
-    note_other_images(&home, &installation)?;
+    note_other_images(home, installation)?;
     super::certificates::enable_renewal(home.path()).await;
     if context.output.is_document() {
-        output::document(context.output, &installation)?;
+        output::document(context.output, installation)?;
     }
     note(&format!(
         "the hub of mesh {:?} is running; hubctl reads the operator's credential from:",
@@ -132,8 +227,7 @@ pub(super) async fn hub(context: &Context, options: InstallHub, given: Option<Hu
     Ok(0)
 }
 
-/// What was installed from here before, if the options do not contradict it. The files of a cluster that is gone are set
-/// aside.
+/// What was installed from here before. The files of a cluster that is gone are set aside.
 async fn earlier(
     client: &Client,
     home: &Home,
@@ -172,12 +266,6 @@ async fn earlier(
     if earlier.voters.is_empty() {
         return Err(has_no_nodes(&options.context));
     }
-
-    contradiction(&earlier, options)?;
-    // Values describe what runs; Helm upgrades it.
-    if !options.install.helm_values || options.install.image.is_some() {
-        earlier.image = options.install.image_after(&earlier.image);
-    }
     Ok(Some(earlier))
 }
 
@@ -191,12 +279,11 @@ fn has_no_nodes(context: &str) -> anyhow::Error {
 /// Prints the upgrade command for each other cluster whose hub nodes have a different image. Each cluster is upgraded
 /// by a separate command, so that only one node restarts at a time.
 fn note_other_images(home: &Home, installation: &HubInstallation) -> Result<()> {
-    let HubInstallation { mesh_id, image, .. } = installation;
+    let image = &installation.image;
     let is_other = |it: &HubInstallation| it.location != installation.location && !it.voters.is_empty();
     for other in home.installations()?.into_iter().filter(|it| is_other(it) && it.image != *image) {
         note(&format!(
-            "the nodes in {context} have the image {}; next, run `hubctl install hub --context {context} --mesh-id \
-             {mesh_id} --image {image}`",
+            "the nodes in {context} have the image {}; next, run `hubctl install hub --context {context} --image {image}`",
             other.image,
             context = other.context
         ));
@@ -205,20 +292,20 @@ fn note_other_images(home: &Home, installation: &HubInstallation) -> Result<()> 
 }
 
 /// Finds a setting that a repeated installation cannot change.
-fn contradiction(earlier: &HubInstallation, options: &InstallHub) -> Result<()> {
+fn contradiction(earlier: &HubInstallation, wanted: &HubInstallation, options: &InstallHub) -> Result<()> {
     let voters = earlier.voters.len() as u64;
-    let differs = |what: String| Err(Hint::error(what, "`hubctl uninstall --hub` removes the hub with all its data"));
-    if earlier.mesh_id.as_str() != options.mesh_id {
+    let differs = |what: String| Err(Hint::error(what, "omit the setting, which cannot change, or check --context"));
+    if earlier.mesh_id != wanted.mesh_id {
         return differs(format!(
             "the cluster runs the hub of mesh {}, not of mesh {}",
-            earlier.mesh_id, options.mesh_id
+            earlier.mesh_id, wanted.mesh_id
         ));
     }
     if let Some(wanted) = voter_count(options)?.filter(|wanted| *wanted != voters) {
         let hint = "omit --voters; use `hubctl hub add` and `hubctl hub remove` to change the number of voters";
         return Err(Hint::error(format!("the hub has {voters} voters, not {wanted}"), hint));
     }
-    if options.storage_class.is_some() && options.storage_class != earlier.storage_class {
+    if wanted.storage_class != earlier.storage_class {
         return differs("the hub was installed with a different --storage-class".to_owned());
     }
     Ok(())
@@ -247,17 +334,14 @@ async fn new_installation(
         return Err(Hint::error("the cluster already has a hub, which was not installed from this machine", hint));
     }
 
-    let mesh_id = MeshId::new(options.mesh_id.clone()).context("--mesh-id")?;
-    let has_addresses = !options.addresses.is_empty() && options.addresses != [AUTO];
-    let service_type = if has_addresses { ServiceType::NodePort } else { hub_address::service_type(&facts.nodes) };
     Ok(HubInstallation {
         context: options.context.clone(),
         cluster_uid,
         location: None,
-        mesh_id,
-        image: options.install.image_after(IMAGE),
-        service_type,
-        storage_class: options.storage_class.clone(),
+        mesh_id: MeshId::new(InstallHub::MESH_ID)?,
+        image: IMAGE.to_owned(),
+        service_type: default_type(facts, options),
+        storage_class: None,
         voters: Vec::new(),
         node_ids: [].into(),
         other_nodes: [].into(),
@@ -266,24 +350,23 @@ async fn new_installation(
     })
 }
 
-/// Finds out where the hub will be reached.
-async fn addresses(
-    client: &Client,
-    (installation, facts): (&HubInstallation, &Facts),
+/// Where the hub will be reached. `None` if that is known only once its load balancers exist.
+fn known_addresses(
+    installation: &HubInstallation,
+    facts: &Facts,
     options: &InstallHub,
     voters: u64,
-    deadline: Instant,
-) -> Result<Vec<Address>> {
-    if !options.addresses.is_empty() && options.addresses != [AUTO] {
-        return hub_address::given(&options.addresses, voters);
+) -> Result<Option<Vec<Address>>> {
+    if has_addresses(options) {
+        return hub_address::given(&options.addresses, voters).map(Some);
     }
     match installation.service_type {
-        ServiceType::NodePort => hub_address::at_nodes(&facts.nodes, voters),
+        ServiceType::NodePort => hub_address::at_nodes(&facts.nodes, voters).map(Some),
         ServiceType::LoadBalancer if options.install.dry_run || options.install.helm_values => Err(Hint::error(
             "load balancer addresses are not known until the load balancers exist",
             "pass the addresses with --address, or use --service-type node-port",
         )),
-        ServiceType::LoadBalancer => hub_plan::load_balancers(client, installation, voters, deadline).await,
+        ServiceType::LoadBalancer => Ok(None),
     }
 }
 

@@ -1,5 +1,7 @@
 //! `hubctl cluster instances` and `hubctl cluster handover`.
 
+mod policies;
+
 use ::mesh::model::ClusterName;
 use ::mesh::timers::HANDOVER_DEADLINE;
 use anyhow::Result;
@@ -11,7 +13,7 @@ use serde_json::json;
 use super::mesh::{record_of, records};
 use crate::cli::Handover;
 use crate::context::Context;
-use crate::installation::recorded;
+use crate::installation::recorded::{self, RecordedMember};
 use crate::output::{self, Table, note};
 
 #[derive(Serialize)]
@@ -74,7 +76,13 @@ pub(super) async fn list(context: &Context, name: &ClusterName) -> Result<u8> {
 pub(super) async fn hand_over(context: &Context, options: Handover) -> Result<u8> {
     let hub = context.hub()?;
     let name = &options.name;
-    let successor = successor(record_of(&records(&hub).await?, name)?, &options)?;
+    let records = records(&hub).await?;
+    let record = record_of(&records, name)?;
+    let successor = successor(record, &options)?;
+    if let Some(holder) = record.holder.as_ref().filter(|holder| holder.id != successor.id && !options.force) {
+        Box::pin(policies::check(context, name, [holder, &successor])).await?;
+    }
+
     let request = HandOverRequest { cluster: name.to_string(), instance: successor.id.clone() };
     let revision = hub.hand_over(request).await?.revision;
     note(&format!("{successor} has the name {name}"));
@@ -82,7 +90,11 @@ pub(super) async fn hand_over(context: &Context, options: Handover) -> Result<u8
         "calls move now, and connections to the previous instance end within {} s",
         HANDOVER_DEADLINE.as_secs()
     ));
-    recorded::switch_to(name.as_str(), &successor.id)?;
+
+    if let Some(joined_through) = recorded::context_of_instance(&successor.id) {
+        let hub_roots = context.mesh()?.identity.roots.clone();
+        recorded::add(RecordedMember { cluster: name.to_string(), context: joined_through, hub_roots })?;
+    }
     if context.output.is_document() {
         output::document(context.output, &json!({"cluster": name, "instance": successor.id, "revision": revision}))?;
     }

@@ -14,13 +14,14 @@ use anyhow::{Context as _, Result};
 use api::hub::{Address, Cluster, Drain, Kind, Lease, ReadRequest, Resource};
 use api::trust::{Export, GatewaySet, Port, Signed};
 use hint::Hint;
-use hub_client::HubClient;
+use hub_client::{HubClient, SignedBundle};
 use mesh::CollectTree as _;
 use prost::Message;
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::context::Context;
+use crate::installation::Installation;
 use crate::output::{self, Table};
 use reachability::{ClusterReachability, Observations};
 
@@ -76,6 +77,13 @@ pub(super) async fn evacuated(client: &HubClient) -> Result<Vec<String>> {
     Ok(drains.into_iter().filter(|(.., drain)| drain.all).map(|(cluster, ..)| cluster).collect())
 }
 
+/// The trust bundles of the members, by name.
+pub(super) async fn bundles(client: &HubClient) -> Result<BTreeMap<String, SignedBundle>> {
+    let request = ReadRequest { kind: Kind::Bundle.into(), cluster: String::new(), stale: false };
+    let named = |it: Resource| Some((it.key?.cluster, SignedBundle::decode(&it.value)?));
+    Ok(client.read(request).await?.resources.into_iter().filter_map(named).collect_tree())
+}
+
 /// The record of one member among all.
 pub(super) fn record_of<'a>(records: &'a [Cluster], name: &ClusterName) -> Result<&'a Cluster> {
     records
@@ -114,10 +122,20 @@ pub(super) struct MemberRow {
     /// The fenced instances that are running.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     copies: Vec<String>,
+    /// Why its Kubernetes API could not be read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unreadable: Option<String>,
 }
 
 pub(super) async fn clusters(context: &Context) -> Result<u8> {
-    let rows = member_rows(&read(context).await?, reachability::observations(context).await)?;
+    let installation = context.readable_clusters().await?;
+    let (resources, observations) = tokio::join!(read(context), reachability::observe(&installation.clusters));
+    let mut rows = member_rows(&resources?, observations)?;
+    for row in &mut rows {
+        row.unreadable =
+            installation.unreadable.iter().find(|it| it.cluster == row.cluster).map(|it| it.message.clone());
+    }
+
     let has_scopes = rows.iter().any(|row| row.scope.is_some());
     let mut table = Table::new(match has_scopes {
         true => &MEMBER_COLUMNS,
@@ -132,6 +150,8 @@ pub(super) async fn clusters(context: &Context) -> Result<u8> {
         );
     }
     output::print(context.output, &table, &rows)?;
+
+    installation.warn_of_unreadable(None);
     for row in &rows {
         standing::copies_problem(&row.cluster, &row.copies).inspect(|it| output::note(&format!("warning: {it}")));
     }
@@ -174,6 +194,7 @@ pub(super) fn member_rows(resources: &[Resource], mut observations: Observations
             joined_at_ms,
             scope,
             copies,
+            unreadable: None,
         }
     };
     Ok(clusters.into_iter().map(row).collect())
@@ -226,18 +247,22 @@ fn merged<'a>(exports: impl Iterator<Item = &'a Export>) -> Option<MergedExport>
 }
 
 pub(super) async fn exports(context: &Context) -> Result<u8> {
-    let resources = read(context).await?;
-    let exports = signed::<Export>(&resources, Kind::Export)?;
+    let installation = context.readable_clusters().await?;
+    let (resources, mut unready) = tokio::join!(read(context), unready_exports(&installation));
+    let exports = signed::<Export>(&resources?, Kind::Export)?;
+    installation.warn_of_unreadable(None);
+
+    let mut by_service: BTreeMap<_, Vec<&Export>> = BTreeMap::new();
+    exports.iter().for_each(|(_, it)| by_service.entry((&it.namespace, &it.name)).or_default().push(it));
+
     let mut table =
         Table::new(&["CLUSTER", "SERVICE", "PORTS", "HEALTHY", "GROUPS", "UNMESHED", "TO", "SERIAL", "CONFLICT"]);
     let mut rows: Vec<Value> = Vec::new();
-    let mut unready = unready_exports(context).await;
     for (cluster, export) in &exports {
         let service = format!("{}/{}", export.namespace, export.name);
         // The hub may have an earlier content of an export that is rejected now.
         let refused = unready.remove(&(cluster.clone(), service.clone()));
-        let same = exports.iter().map(|(_, other)| other);
-        let all = merged(same.filter(|other| (&other.namespace, &other.name) == (&export.namespace, &export.name)));
+        let all = merged(by_service[&(&export.namespace, &export.name)].iter().copied());
         let (reason, message) = all.map(|all| (all.reason(), all.message())).unwrap_or_default();
         let healthy: u32 = export.groups.iter().map(|group| group.healthy).sum();
         let to = if export.to_clusters.is_empty() { "every member".to_owned() } else { export.to_clusters.join(",") };
@@ -292,11 +317,11 @@ fn why_unready(conditions: &[Condition]) -> Option<String> {
 
 /// The conditions of invalid and rejected ServiceExports, by cluster and service. Only the clusters' agents know them, and
 /// are queried if they can be reached.
-async fn unready_exports(context: &Context) -> BTreeMap<(String, String), Vec<Condition>> {
-    let Ok(installation) = context.installation().await else { return BTreeMap::new() };
+async fn unready_exports(installation: &Installation) -> BTreeMap<(String, String), Vec<Condition>> {
+    let asked = installation.clusters.iter().map(|it| it.agent.get_document(&GetExports, Duration::from_secs(2)));
+
     let mut found = BTreeMap::new();
-    for cluster in &installation.clusters {
-        let answer = cluster.agent.get_document(&GetExports, Duration::from_secs(2)).await;
+    for (cluster, answer) in installation.clusters.iter().zip(futures_util::future::join_all(asked).await) {
         for export in answer.unwrap_or_default().exports {
             if why_unready(&export.conditions).is_some() {
                 found.insert((cluster.name.clone(), export.service), export.conditions);
@@ -355,7 +380,7 @@ pub(super) async fn listeners(context: &Context) -> Result<u8> {
         }
     }
     output::print(context.output, &table, &rows)?;
-    Ok(0)
+    Ok(installation.warn_of_unreadable(None).into())
 }
 
 fn ports(ports: &[Port]) -> String {

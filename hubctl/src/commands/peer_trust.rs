@@ -34,8 +34,10 @@ async fn bundle(context: &Context, cluster: &str) -> Result<u8> {
 /// Exits with 1 if a bundle is not up to date, or an endpoint is closed.
 async fn federation(context: &Context) -> Result<u8> {
     let mut table = Table::new(&["CLUSTER", "TRUST DOMAIN", "SOURCE", "ROOTS", "SEQUENCE", "PROBLEM"]);
-    let (mut clusters, mut has_problem) = (Vec::new(), false);
-    for cluster in &context.installation().await?.clusters {
+    let installation = context.installation().await?;
+    let mut has_problem = installation.warn_of_unreadable(None);
+    let mut clusters = Vec::new();
+    for cluster in &installation.clusters {
         let status = ask(cluster).await?;
         let mut rows = Vec::from_iter(Row::own(cluster, &status)?);
         for domain in &status.trust_domains {

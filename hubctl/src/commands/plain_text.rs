@@ -49,7 +49,8 @@ struct Row {
 pub(super) async fn run(context: &Context, options: PlainText) -> Result<u8> {
     let installation = context.installation().await?;
     options.cluster.as_deref().map(|name| installation.cluster(name)).transpose()?;
-    let (mut rows, mut observed, mut silent) = (Vec::new(), Vec::new(), 0);
+    let mut silent = usize::from(installation.warn_of_unreadable(options.cluster.as_deref()));
+    let (mut rows, mut observed) = (Vec::new(), Vec::new());
     for cluster in
         installation.clusters.iter().filter(|it| options.cluster.as_ref().is_none_or(|only| it.name == *only))
     {

@@ -2,31 +2,31 @@
 
 use anyhow::Result;
 
-use super::join::{self, recorded_member};
-use crate::cli::{GatewayOptions, IMAGE, Preflight};
+use super::configure::{self, Request};
+use crate::cli::Preflight;
 use crate::context::Context;
 use crate::kubernetes::client::connect;
-use crate::kubernetes::manifests::Member;
+use crate::kubernetes::member_record::recorded_member;
 use crate::kubernetes::preflight::{self, Facts, Severity};
-use crate::kubernetes::values_file;
+use crate::kubernetes::values::{Installer, Part, Patch};
 use crate::output::{self, Table, note};
 
 /// Exit code 1 if a join would fail.
 pub(super) async fn run(context: &Context, options: Preflight) -> Result<u8> {
-    let given = options.platform.read()?;
+    let mut patches = options.platform.read()?;
+    patches.push(Patch::of_flags(serde_json::json!({"imagePullSecrets": options.platform.image_pull_secrets})));
+    let reset = if options.platform.reset_values { &[Part::Gateways, Part::Settings][..] } else { &[] };
+    let request = Request { patches: &patches, reset, installer: Installer::Helm };
+
     let client = connect(&options.context).await?;
     let facts = Facts::gather(&client).await?;
-    let mut member = match recorded_member(&client).await? {
+    let base = match recorded_member(&client).await? {
         Some(member) => member,
-        None => Member {
-            gateways: join::gateways(&facts, GatewayOptions::default())?,
-            defaults: facts.platform.defaults(),
-            ..Member::new("new".parse()?, IMAGE.to_owned())
-        },
+        None => request.default_member(request.cluster().unwrap_or("new").parse()?, &facts),
     };
-    values_file::apply(given, &mut member.settings)?;
-    options.platform.set_pull_secrets(&mut member.settings.workloads);
-    member.settings.check()?;
+    let mut member = request.values(&base, &facts)?.member(&base);
+    configure::check_settings(&mut member)?;
+
     let obstacles = preflight::of_member(&facts, &member);
     note(&format!("the cluster is {}", facts.platform));
     let mut table = Table::new(&["SEVERITY", "WHAT", "HINT"]);

@@ -30,7 +30,7 @@ struct ProxyRow {
     refused: Vec<String>,
 }
 
-/// Exit code 1 if a proxy is not connected, or rejects configuration.
+/// Exit code 1 if a proxy is not connected or rejects configuration, or if a cluster cannot be read.
 pub(super) async fn run(context: &Context, only: Option<&str>) -> Result<u8> {
     let installation = context.installation().await?;
     only.map(|name| installation.cluster(name)).transpose()?;
@@ -60,7 +60,7 @@ pub(super) async fn run(context: &Context, only: Option<&str>) -> Result<u8> {
         let logs = installation.agent_logs();
         note(&format!("hint: a disconnected proxy continues with its last configuration; see {logs}"));
     }
-    Ok(u8::from(wrong > 0))
+    Ok(u8::from(installation.warn_of_unreadable(only) || wrong > 0))
 }
 
 impl ProxyRow {

@@ -7,16 +7,18 @@ use k8s_openapi::api::core::v1::{Namespace, Pod};
 use kube::api::{Api, ListParams};
 use kube::{Client, ResourceExt as _};
 
-use super::join::recorded_member;
-use crate::kubernetes::apply;
+use crate::cli::Uninstall;
+use crate::consent::Proposal;
 use crate::kubernetes::changes::{self, Action, Change};
 use crate::kubernetes::client::explain;
+use crate::kubernetes::member_record::recorded_member;
+use crate::kubernetes::{apply, risks};
 use crate::output::note;
 
 /// Maximum number of users of the revision listed in an error.
 const NAMED: usize = 5;
 
-pub(super) async fn uninstall(client: &Client, revision: &Revision) -> Result<u8> {
+pub(super) async fn uninstall(client: &Client, revision: &Revision, options: &Uninstall) -> Result<u8> {
     let member = recorded_member(client).await?.filter(|member| member.revisions.contains_key(revision));
     let hint = "`kubectl -n isthmus-system get deployments` lists each revision as agent-<revision>";
     let mut member = member.ok_or_else(|| Hint::error(format!("--revision: there is no revision {revision}"), hint))?;
@@ -30,10 +32,20 @@ pub(super) async fn uninstall(client: &Client, revision: &Revision) -> Result<u8
         ));
     }
     let agents = member.agents_of(revision)?.into_iter().rev().map(|object| Change::new(Action::Delete, object));
+    let agents = Vec::from_iter(agents);
+    let proposal = Proposal {
+        place: options.context.clone(),
+        risks: risks::of_changes(agents.iter(), &[]),
+        ..Proposal::default()
+    };
+    if !proposal.is_approved(options.consent)? {
+        return Ok(0);
+    }
+
     member.revisions.remove(revision);
     // The record last, so that the command can be run again.
     apply::apply(client, &member.webhooks()?).await?;
-    changes::execute(client, &agents.collect::<Vec<_>>()).await?;
+    changes::execute(client, &agents).await?;
     apply::apply(client, &[member.record()?]).await?;
     note(&format!("the revision {revision} is removed"));
     Ok(0)

@@ -130,7 +130,7 @@ fn to_evict<'a>(options: &Revoke, subject: &'a Subject) -> Result<Option<&'a Clu
 }
 
 /// Rejects an unknown name before anything is written. A typo must not look like a cluster that was cut off.
-async fn check_name(name: &ClusterName, members: &Members, hub: &Hub<'_>) -> Result<()> {
+async fn check_name(name: &ClusterName, members: &Members, hub: &Hub) -> Result<()> {
     let is_known = match subject::acquaintance(name, members).await {
         Acquaintance::Known => true,
         Acquaintance::Uncertain => hub.knows(name).await.unwrap_or(true),
@@ -159,7 +159,7 @@ fn announces(member: &Member, outcome: &Outcome, subject: &Subject) -> bool {
         && member.processes().is_some_and(|it| it.trust_domain == id.trust_domain().as_str())
 }
 
-async fn hub_members(hub: &Hub<'_>) -> Vec<String> {
+async fn hub_members(hub: &Hub) -> Vec<String> {
     hub.member_names().await.unwrap_or_else(|| {
         note("the hub is unreachable or rejects your credential, so it is unknown whether the mesh has more clusters");
         Vec::new()

@@ -22,9 +22,6 @@ use crate::live;
 use crate::output::{self, note};
 use impact::Impact;
 
-/// A cluster that does not answer must not hold the command up.
-const INSTALLATION_TIMEOUT: Duration = Duration::from_secs(10);
-
 pub(super) async fn run(context: &Context, options: SetScope) -> Result<u8> {
     let hub = context.hub()?;
     let name = &options.name;
@@ -55,7 +52,7 @@ pub(super) async fn run(context: &Context, options: SetScope) -> Result<u8> {
         };
         hub.set_scope(request).await?;
     }
-    let installation = reachable(context).await?;
+    let installation = context.readable_clusters().await?;
     if options.dry_run {
         let measured = Box::pin(live::measure(&installation, Duration::from_secs(HISTORY_SECONDS))).await;
         let is_covered = |it: &&Cluster| {
@@ -83,7 +80,7 @@ pub(super) async fn run(context: &Context, options: SetScope) -> Result<u8> {
 /// Warns of what keeps the scope of a future member from working, if the credential may read the members.
 pub(super) async fn warn_before_join(context: &Context, name: &ClusterName, scope: &Scope) -> Result<()> {
     if let Ok(records) = records(&context.hub()?).await {
-        warn(name, scope, &records, &reachable(context).await?).await;
+        warn(name, scope, &records, &context.readable_clusters().await?).await;
     }
     Ok(())
 }
@@ -102,14 +99,6 @@ async fn warn(
         note(&format!("warning: {gap}"));
     }
     gaps
-}
-
-/// The clusters that can be asked, which may be none.
-async fn reachable(context: &Context) -> Result<Installation> {
-    match tokio::time::timeout(INSTALLATION_TIMEOUT, Box::pin(context.partial_installation())).await {
-        Ok(Ok(installation)) => Ok(installation),
-        _ => Installation::of_contexts(&[]).await,
-    }
 }
 
 async fn exports(hub: &HubClient, name: &ClusterName) -> Result<Vec<String>> {

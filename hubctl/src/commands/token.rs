@@ -9,7 +9,6 @@ use tonic::Code;
 
 use crate::cli::{CreateToken, InstallOptions, TokenCommand};
 use crate::context::Context;
-use crate::installation::recorded;
 use crate::kubernetes::client::{context_of_cluster, contexts};
 use crate::kubernetes::home;
 use crate::output::{self, Table, note};
@@ -51,7 +50,7 @@ async fn create(context: &Context, options: CreateToken) -> Result<u8> {
         scope: wanted.as_ref().map(Into::into),
         needs_scope: is_machine && !unrestricted,
     };
-    let token = request_token(&operator.client()?, request).await?;
+    let token = request_token(&context.hub()?, request).await?;
     let scope = token.scope.as_ref().map(api::trust::Scope::rights);
     if let Some(scope) = &scope {
         super::scope::warn_before_join(context, &cluster, scope).await?;
@@ -72,10 +71,8 @@ async fn create(context: &Context, options: CreateToken) -> Result<u8> {
             description: "on the machine; add --systemd to start it at each boot".to_owned(),
         },
         false => {
-            let contexts = contexts();
-            let recorded = recorded::context_of(cluster.as_str());
-            let known = context_of_cluster(cluster.as_str(), recorded.as_deref(), &contexts);
-            join_target(kubernetes_hub(context, &operator), known, &cluster)
+            let known = context_to_join(context, &cluster);
+            join_target(kubernetes_hub(context, &operator), known.as_deref(), &cluster)
         }
     };
     line.push_str(&target.arguments);
@@ -134,6 +131,20 @@ fn describe_rights(cluster: &ClusterName, token: &CreateTokenResponse, is_machin
             "the name {cluster} has a scope already, which a join never widens; see `hubctl cluster scope {cluster}`"
         ));
     }
+}
+
+/// The context for the printed command. One that is known to be in another mesh, or to be another member, does not count.
+fn context_to_join(context: &Context, cluster: &ClusterName) -> Option<String> {
+    let own = &context.mesh().ok()?.identity;
+    let members =
+        context.known_meshes().iter().flat_map(|mesh| mesh.recorded_contexts().iter().map(move |it| (mesh, it)));
+    let (same, others): (Vec<_>, Vec<_>) =
+        members.partition(|(mesh, it)| !mesh.identity.is_other(own) && it.cluster.as_deref() == Some(cluster.as_str()));
+
+    let mut contexts = contexts();
+    contexts.retain(|name| others.iter().all(|(_, it)| it.context != *name));
+    let recorded = same.iter().max_by_key(|(mesh, _)| mesh.identity.is_known()).map(|(_, it)| it.context.as_str());
+    context_of_cluster(cluster.as_str(), recorded, &contexts).map(str::to_owned)
 }
 
 /// Where the new cluster's agent will run.

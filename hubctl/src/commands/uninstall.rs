@@ -1,27 +1,31 @@
 //! `hubctl uninstall`: takes back what `install`, `join-cluster` and the agent wrote, and nothing of others.
 
+mod dependents;
+
 use anyhow::Result;
 use hint::Hint;
 use k8s_openapi::api::admissionregistration::v1::{
     MutatingWebhookConfiguration, ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding,
     ValidatingWebhookConfiguration,
 };
-use k8s_openapi::api::core::v1::Namespace;
+use k8s_openapi::api::core::v1::{Namespace, Pod};
 use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding};
 use kube::Client;
 use kube::api::{Api, DeleteParams, ListParams};
 use mesh::model::SYSTEM_NAMESPACE;
 
-use super::join::member_name;
+use self::dependents::Leaving;
 use crate::cli::Uninstall;
+use crate::consent::{Consent, Proposal};
 use crate::context::Context;
 use crate::hub_nodes::places;
 use crate::installation::recorded;
 use crate::kubernetes::client::{connect, explain};
 use crate::kubernetes::home::{self, Home, HubInstallation};
 use crate::kubernetes::manifests::{HUB_NAMESPACE, MANAGED_BY, PART_OF};
+use crate::kubernetes::member_record::member_name;
 use crate::kubernetes::removal::{delete_all, deleted, mark_exports_withdrawn, remove_member, remove_namespace};
-use crate::kubernetes::{changes, cluster_dns, crd_removal, hub_move, hub_plan, neighbours};
+use crate::kubernetes::{agent_secrets, changes, cluster_dns, crd_removal, hub_move, hub_plan, neighbours};
 use crate::output::note;
 
 pub(super) async fn run(context: &Context, options: Uninstall) -> Result<u8> {
@@ -29,7 +33,7 @@ pub(super) async fn run(context: &Context, options: Uninstall) -> Result<u8> {
     let helm_first = "run `helm uninstall` first; this command then removes what is left";
     neighbours::refuse_helm(&client, "agent", helm_first).await?;
     if let Some(revision) = &options.revision {
-        return super::revision::uninstall(&client, revision).await;
+        return super::revision::uninstall(&client, revision, &options).await;
     }
     if options.hub {
         neighbours::refuse_helm(&client, "hub", helm_first).await?;
@@ -37,19 +41,62 @@ pub(super) async fn run(context: &Context, options: Uninstall) -> Result<u8> {
     let hub = if options.hub { Box::pin(LeavingHub::find(context, &client, &options.context)).await? } else { None };
     let ends_hub = hub.as_ref().is_none_or(|hub| hub.is_last);
 
-    let member = member_name(&client).await?;
+    if !options.force {
+        let leaving = Leaving { client: &client, context: &options.context, ends_hub: options.hub && ends_hub };
+        Box::pin(leaving.check(context)).await?;
+    }
+
+    let consent = Consent { skip_confirmation: options.consent.skip_confirmation || options.force, ..options.consent };
+    if !Box::pin(proposal(&client, &options)).await?.is_approved(consent)? {
+        return Ok(0);
+    }
+    Box::pin(remove(&client, &options, hub)).await.map(|()| 0)
+}
+
+/// Lists what the cluster loses.
+async fn proposal(client: &Client, options: &Uninstall) -> Result<Proposal> {
+    let mut risks = Vec::new();
+    if has_namespace(client, SYSTEM_NAMESPACE).await? {
+        let has_ca = agent_secrets::names(client).await?.contains(agent_secrets::CA);
+        let with = if has_ca { ", with the cluster's CA" } else { "" };
+        risks.push(format!("deletes the namespace {SYSTEM_NAMESPACE}{with}"));
+
+        let meshed = ListParams::default().labels(injection::MESHED_LABEL);
+        let pods = Api::<Pod>::all(client.clone()).list_metadata(&meshed).await.map_err(explain)?.items.len();
+        risks.extend((pods > 0).then(|| format!("leaves {pods} pods with a proxy that gets no new certificates")));
+    }
+
+    let of_profile = changes::of_pruning(client, &[]).await?;
+    risks.extend(crate::kubernetes::risks::of_changes(of_profile.iter(), &[]));
+    if options.hub && has_namespace(client, HUB_NAMESPACE).await? {
+        risks.push(format!("deletes the namespace {HUB_NAMESPACE}, with the data of the hub's nodes"));
+    }
+    if options.crds {
+        risks.extend(Box::pin(crd_removal::losses(client)).await?);
+    }
+    Ok(Proposal { place: options.context.clone(), risks, ..Proposal::default() })
+}
+
+async fn has_namespace(client: &Client, name: &str) -> Result<bool> {
+    Ok(Api::<Namespace>::all(client.clone()).get_metadata_opt(name).await.map_err(explain)?.is_some())
+}
+
+async fn remove(client: &Client, options: &Uninstall, hub: Option<LeavingHub>) -> Result<()> {
+    let member = member_name(client).await?;
+    let ends_hub = options.hub && hub.as_ref().is_none_or(|hub| hub.is_last);
+
     // First what others wait for: without an agent, neither the webhook nor the DNS shim answers.
     let ours = ListParams::default().labels(&format!("{}={},{}={}", PART_OF.0, PART_OF.1, MANAGED_BY.0, MANAGED_BY.1));
-    delete_all::<MutatingWebhookConfiguration>(&client, &ours).await?;
-    delete_all::<ValidatingWebhookConfiguration>(&client, &ours).await?;
-    if cluster_dns::restore(&client).await? {
+    delete_all::<MutatingWebhookConfiguration>(client, &ours).await?;
+    delete_all::<ValidatingWebhookConfiguration>(client, &ours).await?;
+    if cluster_dns::restore(client).await? {
         note("the cluster's DNS configuration is restored");
     }
-    changes::execute(&client, &changes::of_pruning(&client, &[]).await?).await?;
-    Box::pin(remove_member(&client)).await?;
+    changes::execute(client, &changes::of_pruning(client, &[]).await?).await?;
+    Box::pin(remove_member(client)).await?;
     // In a cluster that never had Isthmus, the conditions are those of another implementation.
-    if Api::<Namespace>::all(client.clone()).get_metadata_opt(SYSTEM_NAMESPACE).await.map_err(explain)?.is_some() {
-        mark_exports_withdrawn(&client).await?;
+    if has_namespace(client, SYSTEM_NAMESPACE).await? {
+        mark_exports_withdrawn(client).await?;
     }
     // Older clusters lack these two kinds.
     deleted(
@@ -60,31 +107,31 @@ pub(super) async fn run(context: &Context, options: Uninstall) -> Result<u8> {
     deleted(
         Api::<ValidatingAdmissionPolicy>::all(client.clone()).delete_collection(&DeleteParams::default(), &ours).await,
     )?;
-    delete_all::<ClusterRoleBinding>(&client, &ours).await?;
-    delete_all::<ClusterRole>(&client, &ours).await?;
-    remove_namespace(&client, SYSTEM_NAMESPACE).await?;
+    delete_all::<ClusterRoleBinding>(client, &ours).await?;
+    delete_all::<ClusterRole>(client, &ours).await?;
+    remove_namespace(client, SYSTEM_NAMESPACE).await?;
     // After Helm, only the hub's volumes and keys are left, and they are its data too.
-    let has_hub = Api::<Namespace>::all(client.clone()).get_opt(HUB_NAMESPACE).await.map_err(explain)?.is_some();
+    let has_hub = has_namespace(client, HUB_NAMESPACE).await?;
     if has_hub && !options.hub {
         note("the hub is kept; use --hub to remove it with all its data");
     } else {
-        remove_namespace(&client, HUB_NAMESPACE).await?;
+        remove_namespace(client, HUB_NAMESPACE).await?;
         hub.map(LeavingHub::update_files).transpose()?;
     }
     if options.crds {
-        Box::pin(crd_removal::remove(&client)).await?;
+        Box::pin(crd_removal::remove(client)).await?;
     }
     recorded::remove(&options.context)?;
     if let Some(member) = member {
-        if !(has_hub && options.hub && ends_hub) {
+        if options.force && !(has_hub && ends_hub) {
             note(&format!(
-                "{member} is still registered as a member of the mesh: unless another cluster has replaced this one, \
-                 run `hubctl cluster leave {member}` to remove it"
+                "if {member} is still a member of the mesh, and no cluster replaces this one, run `hubctl cluster \
+                 leave {member}`"
             ));
         }
         note("pods keep their sidecar until they are recreated");
     }
-    Ok(0)
+    Ok(())
 }
 
 /// The hub whose nodes in this cluster are deleted.

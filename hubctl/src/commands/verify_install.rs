@@ -13,7 +13,6 @@ use kube::{Client, ResourceExt as _};
 use mesh::model::{CLUSTERSET_ZONE, SYSTEM_NAMESPACE};
 use serde::Serialize;
 
-use super::join::recorded_member;
 use crate::cli::{IMAGE, VerifyInstall};
 use crate::context::Context;
 use crate::gateway_health::{self, GatewayHealth};
@@ -21,6 +20,7 @@ use crate::kubernetes::admission_probe::{self, Admission};
 use crate::kubernetes::client::{connect, explain};
 use crate::kubernetes::cluster_dns::{self, Forwarders, Resolution};
 use crate::kubernetes::manifests::{Gateways, HUB_NAMESPACE, Member};
+use crate::kubernetes::member_record::recorded_member;
 use crate::kubernetes::{components, crds, gateway_address, pod_admin, wait};
 use crate::output::{self, Table};
 

@@ -15,8 +15,10 @@ const OWN: &str = env!("CARGO_PKG_VERSION");
 
 /// A mesh that cannot be asked is no failure: the own version is still an answer.
 pub(super) async fn run(context: &Context, client_only: bool) -> Result<u8> {
-    let found = if client_only { Ok(None) } else { context.find_installation().await };
+    let found = if client_only { Ok(None) } else { context.readable_clusters().await.map(Some) };
     let installation = found.inspect_err(|error| note(&format!("warning: {error:#}"))).unwrap_or_default();
+    installation.iter().for_each(|installation| _ = installation.warn_of_unreadable(None));
+
     let mut table = Table::new(&["COMPONENT", "VERSION", "CLUSTER", "PROCESSES"]);
     table.row(["hubctl", OWN, "", ""].map(str::to_owned));
     let mut components = Vec::new();

@@ -1,84 +1,57 @@
 //! An operator's calls about the hub's nodes. The addresses in the credential follow what the calls show.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use api::hub::{AddMemberRequest, StatusResponse};
-use futures_util::future::join_all;
+use api::hub::AddMemberRequest;
 use hint::Hint;
 use hub_client::{HubClient, HubError, OperatorCredential, distinct};
-use mesh::CollectTree as _;
 
+use super::histories::Histories;
 use super::membership::{Membership, Node, Nodes, for_clients};
+use super::survey::Survey;
 use crate::context::Context;
 use crate::kubernetes::home::OPERATOR;
 use crate::output::note;
 
 /// A change of members may need an election or two.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long a node has to report its status.
+const STATUS_TIMEOUT: Duration = Duration::from_secs(4);
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// A client of the hub, and the file of its credential.
 pub(crate) struct Admin {
     pub(crate) hub: HubClient,
     credential: PathBuf,
-}
-
-/// What was answered at each address.
-pub(crate) struct Survey(pub(crate) BTreeMap<String, Result<StatusResponse, HubError>>);
-
-/// The status of the node at an address.
-#[derive(Clone, Copy)]
-pub(crate) struct Answer<'a> {
-    pub(crate) address: &'a str,
-    pub(crate) status: &'a StatusResponse,
-}
-
-impl Survey {
-    /// The nodes that answered, the most advanced first. A restored hub has higher revisions than what it came from.
-    pub(crate) fn answers(&self) -> Vec<Answer<'_>> {
-        let answers = self.0.iter().filter_map(|(address, it)| Some(Answer { address, status: it.as_ref().ok()? }));
-        let mut answers: Vec<_> = answers.collect();
-        answers.sort_by_key(|Answer { status, .. }| {
-            std::cmp::Reverse((status.revision, status.applied_index, status.leader_id == status.node_id))
-        });
-        answers
-    }
-
-    /// Fails if nodes are running but none accepts the credential, which must not look like an outage.
-    pub(crate) fn accepted(self) -> Result<Self> {
-        let rejections = self.0.values().filter_map(|answer| answer.as_ref().err()).filter(|it| it.is_from_node());
-        match rejections.max_by_key(|error| error.code().is_some()).filter(|_| self.answers().is_empty()) {
-            Some(HubError::Unreachable { source, .. }) => anyhow::bail!("{}", source.message()),
-            Some(error) => anyhow::bail!("{error}"),
-            None => Ok(self),
-        }
-    }
-
-    /// The answer of one node.
-    pub(crate) fn of(&self, id: u64) -> Option<Answer<'_>> {
-        self.answers().into_iter().find(|answer| answer.status.node_id == id)
-    }
-
-    /// The members, as the most advanced node knows them.
-    pub(crate) fn membership(&self) -> Membership {
-        self.answers().first().map(|answer| answer.status.into()).unwrap_or_default()
-    }
+    /// The history that `--history` has chosen.
+    chosen_history: Option<String>,
+    /// The addresses that have answered with a history that is not known to count.
+    avoided: Vec<String>,
 }
 
 impl Admin {
     pub(crate) fn new(context: &Context) -> Result<Self> {
-        Ok(Self { hub: context.hub()?, credential: context.operator_file()? })
+        let chosen_history = context.chosen_history().map(str::to_owned);
+        let avoided = context.histories().addresses_to_avoid(context.chosen_history());
+        Ok(Self { hub: context.hub()?, credential: context.operator_file()?, chosen_history, avoided })
     }
 
     /// Asks the nodes of the credential, then the members that these name. It needs no quorum.
     pub(crate) async fn survey(&self) -> Survey {
-        let mut survey = self.ask(self.hub.addresses()).await;
+        let mut survey = Survey::ask(&self.hub, self.hub.addresses(), STATUS_TIMEOUT).await;
         let mut others = api_addresses(&survey.membership().nodes);
         others.retain(|address| !survey.0.contains_key(address));
-        survey.0.extend(self.ask(others).await.0);
+        survey.0.extend(Survey::ask(&self.hub, others, STATUS_TIMEOUT).await.0);
+
+        // The old hub still lists the nodes that were recovered from it, so their answers would outrank its own.
+        if let Ok(Some(history)) = Histories::of(&survey).counting(self.chosen_history.as_deref())
+            && self.chosen_history.is_some()
+        {
+            survey.0.retain(|address, answer| answer.is_err() || history.addresses.contains(address));
+        }
+
         // A node without a leader may have been removed long ago.
         if survey.answers().first().is_some_and(|answer| survey.of(answer.status.leader_id).is_some()) {
             self.follow(&survey.membership().nodes);
@@ -166,11 +139,6 @@ impl Admin {
         Ok(())
     }
 
-    async fn ask(&self, addresses: Vec<String>) -> Survey {
-        let answers = join_all(addresses.iter().map(|address| self.hub.status_of(address))).await;
-        Survey(addresses.into_iter().zip(answers).collect_tree())
-    }
-
     fn client_for_changes(&self) -> HubClient {
         self.hub.clone().with_deadline(CHANGE_TIMEOUT)
     }
@@ -182,7 +150,7 @@ impl Admin {
 
     /// A credential that cannot be written, such as a mounted Secret, fails no command.
     fn follow(&self, nodes: &Nodes) {
-        if !self.reaches_directly(nodes) {
+        if !self.reaches_directly(nodes) || api_addresses(nodes).iter().any(|address| self.avoided.contains(address)) {
             return;
         }
         let known = self.hub.set_addresses(api_addresses(nodes)).map_err(anyhow::Error::from);

@@ -24,11 +24,13 @@ pub(crate) struct Kubernetes {
     /// The hub's local files.
     pub(crate) files: Machines,
     timeout: Duration,
+    /// What its first node would expose, compared with the hub's other nodes.
+    pub(crate) risks: Vec<String>,
 }
 
 impl Kubernetes {
     pub(crate) fn new(client: Client, files: Machines, installation: HubInstallation, timeout: Duration) -> Self {
-        Self { client, installation, files, timeout }
+        Self { client, installation, files, timeout, risks: Vec::new() }
     }
 
     /// Connects to the cluster of an installation record, and updates the record from what runs there.
@@ -42,7 +44,7 @@ impl Kubernetes {
         }
         installation.cluster_uid = cluster_uid;
         hub_plan::adopt_running(&client, &mut installation).await?;
-        Ok(Self { client, installation, files, timeout })
+        Ok(Self::new(client, files, installation, timeout))
     }
 
     pub(crate) fn client(&self) -> &Client {
@@ -108,7 +110,7 @@ impl Kubernetes {
             return Ok(());
         }
 
-        apply::apply(&self.client, &hub_plan::plan(&self.home(), &self.installation)?.objects()?).await?;
+        apply::apply(&self.client, &hub_plan::objects(&self.home(), &self.installation)?).await?;
         for pod in self.pods() + 1..=before.unwrap_or(0) {
             hub_pods::delete(&self.client, pod, self.deadline()).await?;
         }
@@ -179,7 +181,7 @@ impl Kubernetes {
 
         let hub = self.save()?;
         hub_restore::fill_volumes(&self.client, &hub, file, self.deadline()).await?;
-        apply::apply(&self.client, &hub.objects()?).await?;
+        apply::apply(&self.client, &hub_plan::objects(&self.home(), &self.installation)?).await?;
         self.until_ready().await
     }
 

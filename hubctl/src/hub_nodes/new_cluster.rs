@@ -8,17 +8,27 @@ use super::machines::Machines;
 use super::membership::Membership;
 use crate::cli::{IMAGE, NewCluster};
 use crate::kubernetes::home::{Home, HubInstallation};
+use crate::kubernetes::manifests::voter_services;
 use crate::kubernetes::preflight::{self, Facts};
-use crate::kubernetes::{hub_address, hub_plan, values_file};
+use crate::kubernetes::settings::HubSettings;
+use crate::kubernetes::values::{HubValues, Installer};
+use crate::kubernetes::{hub_address, hub_plan, risks};
 
-/// Returns the record of what is, or will be, installed in the cluster of a context. This function changes nothing.
-pub(super) async fn installation(
+/// What is, or will be, installed in a cluster.
+pub(super) struct Planned {
+    pub(super) installation: HubInstallation,
+    /// What a first node there would expose.
+    pub(super) risks: Vec<String>,
+}
+
+/// Plans the installation in the cluster of a context. This function changes nothing.
+pub(super) async fn plan(
     client: &Client,
     context: &str,
     files: &Machines,
     membership: &Membership,
     wanted: &NewCluster,
-) -> Result<HubInstallation> {
+) -> Result<Planned> {
     let home = Home::at(files.home.clone());
     let records = home.installations()?;
     let cluster_uid = hub_plan::cluster_uid(client).await?;
@@ -40,23 +50,33 @@ pub(super) async fn installation(
         check_unused(client, &home, &installation, membership).await?;
     }
     if has_members || membership.nodes.is_empty() && !installation.voters.is_empty() {
-        return wanted.check_absent(context).map(|()| installation);
+        return wanted.check_absent(context).map(|()| Planned { installation, risks: Vec::new() });
     }
 
     // Nodes that the cluster still has were removed while it was down, or belong to a hub that has been replaced.
     installation.truncate(0);
     let current = records.iter().find(|record| record.has_members(membership));
-    if let Some(image) = wanted.image.as_ref().or(current.map(|record| &record.image)) {
-        installation.image.clone_from(image);
+    if let Some(current) = current {
+        installation.image.clone_from(&current.image);
     }
-    installation.service_type = wanted.service_type.unwrap_or(installation.service_type);
-    installation.storage_class = wanted.storage_class.clone().or(installation.storage_class);
-    values_file::apply(wanted.platform.read()?, &mut installation.settings)?;
-    wanted.platform.set_pull_secrets(&mut installation.settings.workloads);
-    installation.settings.check()?;
+    if wanted.platform.reset_values {
+        installation.settings = HubSettings::default();
+    }
 
+    let patches = [wanted.platform.read()?, vec![wanted.patch()]].concat();
+    HubValues::patch(&mut installation, hub_address::service_type(&facts.nodes), &patches, Installer::Hubctl)?;
+    if installation.mesh_id != files.mesh_id {
+        return Err(Hint::error(format!("values.meshId: the hub has the mesh ID {}", files.mesh_id), "remove the key"));
+    }
+
+    let platform = &facts.platform.load_balancers;
+    installation.settings.service.keep_internal_on(platform, &[].into());
     preflight::report(&facts, preflight::of_hub(&facts, &installation, 1, true), wanted.skip_preflight)?;
-    Ok(installation)
+
+    let first_service = |it: &HubInstallation| voter_services(it.service_type, &it.effective_settings().service, 1);
+    let earlier = current.or(records.first()).map(first_service).unwrap_or_default();
+    let risks = risks::of_moving(&earlier, &first_service(&installation), platform);
+    Ok(Planned { installation, risks })
 }
 
 /// Creates the record for a cluster that gets its first node.

@@ -14,7 +14,7 @@ use super::kubernetes::Kubernetes;
 use super::local_fleet::LocalFleet;
 use super::machines::{self, Machines};
 use super::membership::{Membership, Node};
-use super::new_cluster;
+use super::new_cluster::{self, Planned};
 use super::platform::{Platform, only_for_machines};
 use crate::cli::{NewCluster, NodeDirectories};
 use crate::context::Context;
@@ -93,8 +93,11 @@ impl Places {
         }
 
         let client = client::connect(name).await?;
-        let installation = new_cluster::installation(&client, name, &self.files, membership, wanted).await?;
-        Ok(Platform::Kubernetes(Box::new(Kubernetes::new(client, self.files.clone(), installation, self.timeout))))
+        let Planned { installation, risks } = new_cluster::plan(&client, name, &self.files, membership, wanted).await?;
+
+        let mut cluster = Kubernetes::new(client, self.files.clone(), installation, self.timeout);
+        cluster.risks = risks;
+        Ok(Platform::Kubernetes(Box::new(cluster)))
     }
 
     /// Returns the platform for nodes outside Kubernetes: the local fleet, or the operator's machines.
@@ -118,7 +121,12 @@ impl Places {
     }
 
     /// The platform of a node that is to be removed, or has been. `None` if its cluster cannot be reached.
-    pub(crate) async fn of_leaving(&self, id: u64, membership: &Membership) -> Result<Option<Platform>> {
+    pub(crate) async fn of_leaving(
+        &self,
+        id: u64,
+        membership: &Membership,
+        is_dry_run: bool,
+    ) -> Result<Option<Platform>> {
         let node = membership.nodes.get(&id);
         let record = match node {
             Some(node) => self.record_of(node)?,
@@ -143,7 +151,7 @@ impl Places {
 
         match if_reachable(opened).await {
             Ok(platform) => Ok(Some(platform)),
-            Err(_) if node.is_none() && !client::contexts().contains(&name) => {
+            Err(_) if node.is_none() && !is_dry_run && !client::contexts().contains(&name) => {
                 note(&format!("the kubeconfig has no context {name}, so hubctl forgets that cluster"));
                 record.map(|record| self.home.forget(record)).transpose().map(|_| None)
             }
@@ -172,8 +180,8 @@ impl Places {
             if let Err(error) = if_reachable(shared).await {
                 note(&format!(
                     "warning: the configuration in {name} does not list the current nodes: {error}\n\
-                     hint: run `hubctl install hub --context {name} --mesh-id {} --image {}` when the cluster is back",
-                    record.mesh_id, record.image
+                     hint: run `hubctl install hub --context {name} --image {}` when the cluster is back",
+                    record.image
                 ));
             }
         };

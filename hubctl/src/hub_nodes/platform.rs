@@ -11,6 +11,7 @@ use super::local_fleet::LocalFleet;
 use super::machines::Machines;
 use super::membership::{Membership, Node, Nodes};
 use crate::cli::NodeAddress;
+use crate::consent::Proposal;
 use crate::kubernetes::home::{Home, HubInstallation};
 use crate::output::note;
 
@@ -30,6 +31,17 @@ impl Platform {
             Self::Fleet(local) => &local.files,
             Self::Kubernetes(kubernetes) => &kubernetes.files,
         }
+    }
+
+    /// A change to the nodes here. `loss` is what it destroys, which it does by itself only on Kubernetes.
+    pub(crate) fn proposal(&self, change: String, loss: Option<String>) -> Proposal {
+        let (place, risks) = match self {
+            Self::Kubernetes(cluster) => {
+                (cluster.installation().context.clone(), loss.into_iter().chain(cluster.risks.clone()).collect())
+            }
+            _ => ("the hub".to_owned(), Vec::new()),
+        };
+        Proposal { changes: vec![format!("{change} in {place}")], place, risks, always_asks: false }
     }
 
     /// Rejects addresses that are not the operator's to choose.

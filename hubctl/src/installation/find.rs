@@ -7,7 +7,7 @@ use anyhow::Result;
 use hint::Hint;
 use mesh::CollectTree as _;
 
-use super::{Backend, Cluster, Installation, Listener, Pod, kubernetes};
+use super::{Backend, Cluster, Installation, Listener, Pod, UNREADABLE_HINT, kubernetes};
 
 /// The proxy whose configuration and decisions a command shows.
 #[derive(Debug)]
@@ -37,7 +37,7 @@ impl Installation {
     pub(crate) fn cluster(&self, name: &str) -> Result<&Cluster> {
         self.clusters.iter().find(|cluster| cluster.name == name).ok_or_else(|| {
             if let Some(problem) = self.unreadable.iter().find(|problem| problem.cluster == name) {
-                return Hint::error(problem.message.clone(), "check the context with `kubectl get pods`");
+                return Hint::error(problem.message.clone(), UNREADABLE_HINT);
             }
             let names: Vec<_> = self.clusters.iter().map(|cluster| cluster.name.as_str()).collect();
             Hint::error(format!("there is no cluster {name:?}"), format!("available clusters: {}", names.join(", ")))
@@ -172,6 +172,7 @@ mod tests {
         let cluster = Cluster {
             name: "east".to_owned(),
             mesh_id: "demo".to_owned(),
+            hub_roots: Default::default(),
             trust_domain: "east.demo".to_owned(),
             agent: listener(),
             agents: Vec::new(),
@@ -182,11 +183,7 @@ mod tests {
             pods: pods.iter().map(pod).collect(),
             namespaces: BTreeSet::new(),
         };
-        Installation {
-            unreadable: Vec::new(),
-            clusters: vec![cluster],
-            backend: Backend::Kubernetes(Default::default()),
-        }
+        Installation::new(vec![cluster], Backend::Kubernetes(Default::default()))
     }
 
     #[test]

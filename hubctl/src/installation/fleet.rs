@@ -9,7 +9,7 @@ use std::sync::Arc;
 use anyhow::Result;
 use config::analyze::ClusterManifests;
 use federation_crds::Manifest;
-use mesh::model::{ClusterName, MeshId};
+use mesh::model::ClusterName;
 use tokio::net::TcpSocket;
 
 use super::kubernetes::NamedContext;
@@ -22,8 +22,6 @@ pub(crate) type Fleet = Arc<dyn RunningFleet>;
 pub(crate) trait RunningFleet: Debug + Send + Sync {
     fn name(&self) -> String;
     fn directory(&self) -> &Path;
-    /// As in the fleet file.
-    fn mesh_id(&self) -> &MeshId;
     /// `Some` if its clusters are kind clusters. The methods below are for fleets of processes.
     fn kind_contexts(&self) -> Option<Vec<NamedContext>>;
     fn clusters(&self) -> Vec<Cluster>;
@@ -49,9 +47,10 @@ pub(crate) fn open(_directory: Option<&Path>) -> Result<Fleet> {
     Err(crate::os::needs_linux("--fleet"))
 }
 
-pub(crate) fn is_any_running() -> bool {
+/// The fleets that this user runs.
+pub(crate) fn running() -> Vec<Fleet> {
     cfg_select! {
-        fleets => !fleet::handle::running().is_empty(),
-        _ => false,
+        fleets => fleet::handle::running().iter().filter_map(|directory| open(Some(directory)).ok()).collect(),
+        _ => Vec::new(),
     }
 }

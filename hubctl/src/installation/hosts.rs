@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use admin_api::agent::GetMembership;
 use admin_api::view::View;
 use admin_api::{gateway, proxy};
 use anyhow::Result;
@@ -75,6 +76,17 @@ pub(super) async fn clusters(path: &Path) -> Result<(Vec<Cluster>, Directories)>
     Ok((clusters, directories))
 }
 
+/// Asks a cluster's processes which mesh they are in.
+pub(super) async fn identify(cluster: &mut Cluster) {
+    let membership = cluster.agent.get_document(&GetMembership, REQUEST_TIMEOUT);
+    let (identity, membership) = tokio::join!(super::kubernetes::identity(cluster), membership);
+
+    let identity = identity.unwrap_or_default();
+    cluster.mesh_id = identity.mesh_id;
+    cluster.trust_domain = identity.trust_domain;
+    cluster.hub_roots = membership.map(|it| it.hub_roots).unwrap_or_default();
+}
+
 /// Reports the processes that deny their debug pages to this machine. Commands would show them as unreachable or empty.
 async fn warn_of_denials(file: &File) {
     let of_proxies = file.clusters.iter().flat_map(|cluster| &cluster.proxies).map(|proxy| proxy.admin);
@@ -93,6 +105,7 @@ async fn cluster(entry: &ClusterEntry) -> Cluster {
     let mut cluster = Cluster {
         name: entry.name.to_string(),
         mesh_id: String::new(),
+        hub_roots: [].into(),
         trust_domain: String::new(),
         agent: Listener::Socket(entry.agent),
         agents: vec![Process { name: "agent".to_owned(), node: String::new(), admin: Listener::Socket(entry.agent) }],

@@ -6,6 +6,7 @@ mod imports;
 mod namespace;
 mod objects;
 mod pods;
+pub(super) mod read;
 pub(super) mod unmeshed;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,28 +15,24 @@ use std::time::Duration;
 
 use admin_api::agent::{GetExports, GetImports, GetMesh};
 use admin_api::gateway::GetView;
-use admin_api::live::Problem;
 use admin_api::view::MeshIdentity;
-use anyhow::{Context as _, Result, anyhow};
+use anyhow::{Context as _, Result};
 use config::analyze::ClusterManifests;
 use federation_crds::Manifest;
-use futures_util::future::{join_all, try_join_all};
-use k8s_openapi::api::core::v1::{Namespace, Pod};
+use futures_util::future::join_all;
+use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::api::ListParams;
 use kube::{Api, Client};
 use mesh::CollectTree as _;
-use mesh::model::{ClusterName, MeshId, MeshInfo, SYSTEM_NAMESPACE, TrustDomain};
+use mesh::model::{ClusterName, MeshId, MeshInfo, TrustDomain};
 
-use super::forward;
 use super::model::{Cluster, Import};
 use crate::kubernetes::client;
-use crate::{failure, manifests};
+use crate::manifests;
 
 /// Timeout of a request to an agent or gateway.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long a live view waits for one cluster before it continues without it.
-const CLUSTER_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// One context, and the cluster that it was joined as, if it was joined from here.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -58,87 +55,13 @@ impl Clients {
     pub(super) fn get(&self, cluster: &str) -> Option<&Client> {
         self.0.get(cluster)
     }
-}
 
-/// The clusters behind contexts, in their order.
-pub(super) async fn clusters(contexts: &[NamedContext]) -> Result<(Vec<Cluster>, Clients)> {
-    let found = contexts.iter().map(|named| async move { cluster(named).await.with_context(|| unreadable(named)) });
-    Ok(distinct(try_join_all(found).await?))
-}
-
-/// Like `clusters`, but without the clusters that fail or stall, which are returned as problems. Fails if no cluster is
-/// left. With a namespace, only the proxies of that namespace are read.
-pub(super) async fn readable_clusters(
-    contexts: &[NamedContext],
-    namespace: Option<&str>,
-) -> Result<(Vec<Cluster>, Clients, Vec<Problem>)> {
-    let reads = contexts.iter().map(|named| async move {
-        let read = async {
-            match namespace {
-                Some(namespace) => namespace::cluster(&named.context, named.cluster.as_deref(), namespace).await,
-                None => cluster(named).await,
-            }
-        };
-        let read = tokio::time::timeout(CLUSTER_TIMEOUT, Box::pin(read)).await;
-        let read = read.unwrap_or_else(|_| Err(anyhow!("no response within {} s", CLUSTER_TIMEOUT.as_secs())));
-        read.with_context(|| unreadable(named))
-    });
-    let (mut found, mut problems, mut first_error) = (Vec::new(), Vec::new(), None);
-    for (named, read) in contexts.iter().zip(join_all(reads).await) {
-        match read {
-            Ok(cluster) => found.push(cluster),
-            Err(error) => {
-                let cluster = named.cluster.as_ref().unwrap_or(&named.context).clone();
-                problems.push(Problem { cluster, message: failure::of(&error).error });
-                first_error.get_or_insert(error);
-            }
-        }
+    /// Adds the client of a cluster, unless the cluster has one. Returns whether it was added.
+    pub(super) fn insert_new(&mut self, cluster: &str, client: Client) -> bool {
+        let is_new = !self.0.contains_key(cluster);
+        self.0.entry(cluster.to_owned()).or_insert(client);
+        is_new
     }
-    if let Some(error) = first_error.filter(|_| found.is_empty()) {
-        return Err(error);
-    }
-    let (clusters, clients) = distinct(found);
-    Ok((clusters, clients, problems))
-}
-
-fn unreadable(named: &NamedContext) -> String {
-    format!("the cluster of context {} cannot be read", named.context)
-}
-
-/// Several contexts can lead to one cluster.
-fn distinct(found: Vec<(Cluster, Client)>) -> (Vec<Cluster>, Clients) {
-    let (mut clusters, mut clients) = (Vec::new(), BTreeMap::new());
-    for (cluster, client) in found {
-        if clients.insert(cluster.name.clone(), client).is_none() {
-            clusters.push(cluster);
-        }
-    }
-    (clusters, Clients(clients))
-}
-
-async fn cluster(named: &NamedContext) -> Result<(Cluster, Client)> {
-    let client = client::connect(&named.context).await?;
-    let system = Api::<Pod>::namespaced(client.clone(), SYSTEM_NAMESPACE);
-    let (everywhere, namespaces) = (Api::<Pod>::all(client.clone()), Api::<Namespace>::all(client.clone()));
-    let (of_isthmus, meshed) =
-        (ListParams::default().labels(pods::OF_ISTHMUS), ListParams::default().labels(pods::MESHED));
-    let all = ListParams::default();
-    let (system, meshed, namespaces) =
-        tokio::try_join!(system.list(&of_isthmus), everywhere.list(&meshed), namespaces.list_metadata(&all))
-            .map_err(client::explain)?;
-    let pods = pods::Pods { system: system.items, meshed: meshed.items };
-    let mut cluster =
-        pods::cluster(&pods, &forward::Forwarder::new(client.clone()), k8s_openapi::jiff::Timestamp::now());
-    cluster.namespaces = namespaces.items.into_iter().filter_map(|namespace| namespace.metadata.name).collect_tree();
-    match identity(&cluster).await {
-        Some(identity) => {
-            cluster.name = identity.cluster;
-            cluster.mesh_id = identity.mesh_id;
-            cluster.trust_domain = identity.trust_domain;
-        }
-        None => cluster.name = named.cluster.as_ref().unwrap_or(&named.context).clone(),
-    }
-    Ok((cluster, client))
 }
 
 /// Which cluster of which mesh this is: its agent says so, or the gateways that once heard it from there.

@@ -11,7 +11,7 @@ use fleet::kind::KindCluster;
 use fleet::plan::{ClusterPlan, EDGE_NAMESPACE, EdgePlan, Plan, PodPlan, at, port};
 use fleet::{Fleet, NetworkMode};
 use mesh::CollectTree as _;
-use mesh::model::{ClusterName, MeshId, MeshInfo, SYSTEM_NAMESPACE, Workload};
+use mesh::model::{ClusterName, MeshInfo, SYSTEM_NAMESPACE, Workload};
 use tokio::net::TcpSocket;
 
 use super::fleet::RunningFleet;
@@ -27,10 +27,6 @@ impl RunningFleet for Fleet {
 
     fn directory(&self) -> &Path {
         self.layout.root()
-    }
-
-    fn mesh_id(&self) -> &MeshId {
-        &self.plan().mesh
     }
 
     fn kind_contexts(&self) -> Option<Vec<NamedContext>> {
@@ -80,6 +76,7 @@ fn cluster(mesh: &Plan, plan: &ClusterPlan) -> Cluster {
     Cluster {
         name: plan.name.to_string(),
         mesh_id: mesh.mesh.to_string(),
+        hub_roots: [].into(),
         trust_domain: plan.trust_domain.to_string(),
         agent: Listener::Socket(at(plan.agent, port::ADMIN)),
         agents: vec![system("agent", "agent", plan.agent)],

@@ -5,12 +5,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use mesh::model::Protocol;
 
 use super::listener::Listener;
+use crate::selection::Identity;
 
 /// One cluster.
 #[derive(Debug, Clone)]
 pub(crate) struct Cluster {
     pub(crate) name: String,
+    /// Empty if it is not known.
     pub(crate) mesh_id: String,
+    /// The hashes of its hub's roots. Empty if they are not known.
+    pub(crate) hub_roots: BTreeSet<String>,
     pub(crate) trust_domain: String,
     /// The admin listener of one agent, for what all of them know; of one that is ready, if there is any.
     pub(crate) agent: Listener,
@@ -82,6 +86,11 @@ pub(crate) struct Import {
 }
 
 impl Cluster {
+    /// What the cluster says about its mesh.
+    pub(crate) fn mesh(&self) -> Identity {
+        Identity { roots: self.hub_roots.clone(), mesh_id: Some(self.mesh_id.clone()).filter(|id| !id.is_empty()) }
+    }
+
     /// Pods with a sidecar.
     pub(crate) fn meshed(&self) -> impl Iterator<Item = (&Pod, &Sidecar)> {
         self.pods.iter().filter_map(|pod| Some((pod, pod.sidecar.as_ref()?)))

@@ -13,6 +13,7 @@ use mesh::CollectTree as _;
 use mesh::model::SYSTEM_NAMESPACE;
 
 use super::client::explain;
+use crate::selection::Identity;
 
 /// The Secret with the cluster's CA.
 pub(crate) const CA: &str = "ca";
@@ -32,10 +33,14 @@ pub(crate) async fn names(client: &Client) -> Result<BTreeSet<String>> {
     Ok(secrets.iter().map(|secret| secret.name_any()).collect_tree())
 }
 
-/// The fingerprints of the hub's roots. They tell two meshes with the same ID apart.
-pub(crate) async fn hub_roots(client: &Client) -> Result<BTreeSet<String>> {
-    let membership = member_file(&api(client).get(MEMBERSHIP).await.map_err(explain)?)?;
-    Ok(membership.hub_bundle()?.roots().iter().map(|root| identity::root_hash(root)).collect_tree())
+/// What the cluster knows about its mesh; `None` if it is not a member.
+pub(crate) async fn membership(client: &Client) -> Result<Option<MemberFile>> {
+    api(client).get_opt(MEMBERSHIP).await.map_err(explain)?.as_ref().map(member_file).transpose()
+}
+
+/// The mesh that the cluster is a member of.
+pub(crate) async fn mesh(client: &Client) -> Result<Identity> {
+    Ok(Identity::of_member(&membership(client).await?.context("the cluster is not a member of a mesh")?))
 }
 
 /// The content of the Secret [`MEMBERSHIP`].

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use anyhow::{Context as _, Result};
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use hint::Hint;
 use k8s_openapi::api::apps::v1::{DaemonSet, Deployment};
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
@@ -21,6 +22,8 @@ use super::client::explain;
 use super::manifests::{MANAGED_BY, OF_PROFILE};
 use super::object::Object;
 
+/// How many objects are compared at a time.
+const CONCURRENCY: usize = 8;
 /// Fields that the API server maintains.
 const BOOKKEEPING: [&str; 4] = ["status", "metadata.managedFields", "metadata.generation", "metadata.resourceVersion"];
 
@@ -40,6 +43,12 @@ pub(crate) struct Change {
     pub(crate) object: Object,
     /// For an update, one line for each changed field.
     pub(crate) differences: Vec<String>,
+    /// For an update, the object as it is.
+    #[serde(skip)]
+    pub(super) before: Value,
+    /// The object as it will be.
+    #[serde(skip)]
+    pub(super) after: Value,
 }
 
 fn by_name<S: serde::Serializer>(object: &Object, serializer: S) -> Result<S::Ok, S::Error> {
@@ -48,7 +57,7 @@ fn by_name<S: serde::Serializer>(object: &Object, serializer: S) -> Result<S::Ok
 
 impl Change {
     pub(crate) fn new(action: Action, object: Object) -> Self {
-        Self { action, object, differences: Vec::new() }
+        Self { action, differences: Vec::new(), before: Value::Null, after: object.content.clone(), object }
     }
 }
 
@@ -71,13 +80,11 @@ pub(crate) fn is_ours(live: &impl ResourceExt) -> bool {
 
 /// The objects that are missing or differ. Fails if the API server would reject one, or if one is somebody else's.
 pub(crate) async fn of_applying(client: &Client, objects: &[Object]) -> Result<Vec<Change>> {
-    let mut changes = Vec::new();
-    for object in objects {
-        changes.extend(
-            compare(client, object).await.with_context(|| format!("{} cannot be applied", object.full_name()))?,
-        );
-    }
-    Ok(changes)
+    let compared = objects.iter().map(async |object| {
+        compare(client, object).await.with_context(|| format!("{} cannot be applied", object.full_name()))
+    });
+    let changes: Vec<_> = stream::iter(Vec::from_iter(compared)).buffered(CONCURRENCY).try_collect().await?;
+    Ok(changes.into_iter().flatten().collect())
 }
 
 async fn compare(client: &Client, object: &Object) -> Result<Option<Change>> {
@@ -100,9 +107,37 @@ async fn compare(client: &Client, object: &Object) -> Result<Option<Change>> {
         applied => Some(applied.map_err(explain)?),
     };
     let Some((live, applied)) = live.zip(applied) else { return Ok(Some(Change::new(Action::Create, object.clone()))) };
-    let mut differences = Vec::new();
-    add_differences("", &serde_json::to_value(live)?, &serde_json::to_value(applied)?, &mut differences);
-    Ok((!differences.is_empty()).then(|| Change { action: Action::Update, object: object.clone(), differences }))
+    let before = serde_json::to_value(live)?;
+    let after = serde_json::to_value(applied)?;
+
+    let differences = differences(&object.resource.kind, &before, &after);
+    Ok((!differences.is_empty()).then(|| Change {
+        action: Action::Update,
+        object: object.clone(),
+        differences,
+        before,
+        after,
+    }))
+}
+
+/// One line for each changed field. Neither the data of a Secret nor the password in a URL is shown.
+fn differences(kind: &str, before: &Value, after: &Value) -> Vec<String> {
+    let mut lines = Vec::new();
+    add_differences("", before, after, &mut lines);
+
+    if kind == "Secret" && !lines.is_empty() {
+        return vec!["its content changes".to_owned()];
+    }
+    lines.iter().map(|line| without_passwords(line)).collect()
+}
+
+fn without_passwords(line: &str) -> String {
+    let mut parts = line.split("://");
+    let start = parts.next().unwrap_or_default().to_owned();
+    parts.fold(start, |shown, rest| {
+        let authority = rest.split(['/', '"', ' ']).next().unwrap_or_default();
+        authority.rfind('@').map_or_else(|| format!("{shown}://{rest}"), |at| format!("{shown}://***{}", &rest[at..]))
+    })
 }
 
 fn add_differences(path: &str, old: &Value, new: &Value, lines: &mut Vec<String>) {
@@ -203,5 +238,13 @@ mod tests {
         let mut lines = Vec::new();
         add_differences("", &old, &new, &mut lines);
         assert_eq!(lines, ["data:", "  - b: 1", "  + b: 2", "spec.a: 1 -> null", "spec.ports[1]: null -> 81"]);
+    }
+
+    #[test]
+    fn differences_show_no_secret() {
+        let [old, new] = ["http://a", "http://user:p@ss@b/c@d"].map(|url| json!({"url": url}));
+
+        assert_eq!(differences("Deployment", &old, &new), [r#"url: "http://a" -> "http://***@b/c@d""#]);
+        assert_eq!(differences("Secret", &old, &new), ["its content changes"]);
     }
 }

@@ -98,11 +98,11 @@ fn no_context(context: &str, contexts: &[String]) -> anyhow::Error {
     Hint::error(format!("the kubeconfig has no context {context:?}"), hint)
 }
 
-/// The context of a cluster: the one with its name, the one through which it was joined, or `kind-<name>`. A similar name does
+/// The context of a cluster: the one through which it was joined, the one with its name, or `kind-<name>`. A similar name does
 /// not count, because it may be that of an unrelated cluster.
 pub(crate) fn context_of_cluster<'a>(cluster: &str, recorded: Option<&str>, contexts: &'a [String]) -> Option<&'a str> {
     let of_kind = format!("kind-{cluster}");
-    let mut candidates = [Some(cluster), recorded, Some(&of_kind)].into_iter().flatten();
+    let mut candidates = [recorded, Some(cluster), Some(&of_kind)].into_iter().flatten();
     candidates.find_map(|name| contexts.iter().map(String::as_str).find(|context| *context == name))
 }
 
@@ -143,6 +143,7 @@ mod tests {
             (contexts(&["kind-west", "kind-east"]), None, Some("kind-east")),
             (contexts(&["kind-east", "east"]), None, Some("east")),
             (contexts(&["kind-east", "gke_shop_east"]), Some("gke_shop_east"), Some("gke_shop_east")),
+            (contexts(&["east", "green"]), Some("green"), Some("green")),
             (contexts(&["other"]), Some("deleted"), None),
             (contexts(&["payments-prod-east"]), None, None),
             (contexts(&["arn:aws:eks:eu-west-1:123:cluster/east"]), None, None),

@@ -59,7 +59,9 @@ mod tests {
     fn the_objects_of_a_member_show_the_components_of_its_record() {
         let plain = Member::new("east".parse().unwrap(), "isthmus".to_owned());
         let settings = [("profile", "demo"), ("components.cni.enabled", "true")];
-        let profile = profile::read(&[], &settings.map(|(path, value)| (path.into(), value.into()))).unwrap().profile;
+        let profile = profile::tests::read_first(&[], &settings.map(|(path, value)| (path.into(), value.into())))
+            .unwrap()
+            .profile;
         let revisions = [("canary".parse().unwrap(), "isthmus".to_owned())].into();
         for (member, count) in [(plain.clone(), 0), (Member { profile, revisions, ..plain }, 4)] {
             let parts = [member.control_plane(None), member.proxies(), member.profile_objects()];

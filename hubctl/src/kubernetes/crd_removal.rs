@@ -51,6 +51,19 @@ pub(crate) async fn remove(client: &Client) -> Result<()> {
     Ok(())
 }
 
+/// What [`remove`] would delete: the CRDs, and the objects of each kind that has some.
+pub(crate) async fn losses(client: &Client) -> Result<Vec<String>> {
+    let installed = Api::<CustomResourceDefinition>::all(client.clone()).list_metadata(&ListParams::default()).await;
+    let own = Plan::new(installed.map_err(explain)?.iter().map(|crd| &crd.metadata)).own;
+
+    let mut losses = Vec::from_iter((!own.is_empty()).then(|| format!("deletes {} CRDs", own.len())));
+    for name in &own {
+        let count = objects_of(client, name, &ListParams::default()).await?.map_or(0, |(_, objects)| objects.len());
+        losses.extend((count > 0).then(|| format!("deletes all {name} ({count})")));
+    }
+    Ok(losses)
+}
+
 /// The names of the CRDs that concern Isthmus.
 #[derive(Debug, Default)]
 struct Plan {

@@ -5,20 +5,13 @@ use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::rbac::v1::{ClusterRole, Role};
 use kube::api::{Api, ListParams};
 use kube::{Client, ResourceExt as _};
-use mesh::CollectTree as _;
 use mesh::model::SYSTEM_NAMESPACE;
 
 use super::changes::{self, Action, Change};
 use super::client::explain;
 use super::manifests::{GATEWAY_MANAGER, OF_GATEWAYS, gateway_manager};
-use super::object::Object;
 use super::settings::MemberSettings;
 use crate::output::note;
-
-/// The listed namespaces that must be created for their roles.
-pub(crate) async fn missing_namespaces(client: &Client, settings: &MemberSettings) -> Result<Vec<Object>> {
-    changes::missing_namespaces(client, settings.managed_gateways_in.iter().map(|it| it.as_str()).collect_tree()).await
-}
 
 /// Deletes the roles in namespaces that are not listed any more.
 pub(crate) async fn surplus_roles(client: &Client, settings: &MemberSettings) -> Result<Vec<Change>> {

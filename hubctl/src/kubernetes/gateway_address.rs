@@ -12,14 +12,24 @@ use mesh::CollectTree as _;
 use mesh::model::SYSTEM_NAMESPACE;
 use tokio::time::Instant;
 
+use super::changes::{Action, Change};
 use super::client::explain;
 use super::hub_address::split;
 use super::manifests::{Gateways, MANAGED_BY, NAME_LABEL, ServiceType};
 use super::object::Object;
 use crate::output::note;
 
+/// The address of each gateway, with its port. Empty if the gateways are at the addresses of their Services.
+pub(crate) fn of(gateways: &Gateways) -> Result<Vec<String>> {
+    let with_port = |address: &String| match (split(address), gateways.port) {
+        (Some((host, None)), Some(port)) => format!("{host}:{port}"),
+        _ => address.clone(),
+    };
+    given(&Vec::from_iter(gateways.addresses.iter().map(with_port)), gateways.replicas, gateways.service_type)
+}
+
 /// The gateways where the operator says: one address for each, or one for all, at which each has the next port.
-pub(crate) fn given(addresses: &[String], replicas: u16, service_type: ServiceType) -> Result<Vec<String>> {
+fn given(addresses: &[String], replicas: u16, service_type: ServiceType) -> Result<Vec<String>> {
     let hint = "pass --gateway-address HOST or HOST:PORT once per gateway; with node ports, once is enough";
     let wrong = |what: String| Hint::error(what, hint);
     let at = |text: &str, ordinal: u16, offset: u16| {
@@ -97,6 +107,13 @@ pub(crate) async fn until_assigned(client: &Client, replicas: u16, deadline: Ins
             said = missing;
         }
     }
+}
+
+/// The deletions that [`remove_surplus`] will make.
+pub(crate) async fn surplus(client: &Client, wanted: &[Object]) -> Result<Vec<Change>> {
+    let mut unwanted = services(client).await?;
+    unwanted.retain(|service| wanted.iter().all(|it| it.name != service.name_any()));
+    unwanted.iter().map(|service| Ok(Change::new(Action::Delete, Object::new(service)?))).collect()
 }
 
 /// Removes the Services that an installation with more gateways, or with separate Services for TCP, has left.

@@ -45,7 +45,7 @@ impl Home {
             (it.cluster_uid == cluster_uid && !it.voters.is_empty()) || (it.context == context && it.location.is_some())
         };
         // A damaged file of an unrelated hub must not fail the command.
-        let mut homes = preferred.into_iter().chain(subdirectories(&directory()?).into_iter().map(Self));
+        let mut homes = preferred.into_iter().chain(all());
         Ok(homes.find_map(|home| {
             let mut records = home.installations().ok()?.into_iter();
             records.find(is_of_cluster).map(|record| (home, record))
@@ -131,14 +131,10 @@ impl Home {
     }
 }
 
-/// The credential of the only hub that was installed from this machine; `None` if there is none. Commands use it when no
-/// credential is named.
-pub(crate) fn operator() -> Result<Option<PathBuf>> {
-    match directory() {
-        Ok(directory) => only_operator(&directory),
-        // Without a home directory there is nothing to find.
-        Err(_) => Ok(None),
-    }
+/// The directories of the hubs that were installed from this machine.
+pub(crate) fn all() -> Vec<Home> {
+    // Without a home directory there is nothing to find.
+    directory().map(|directory| subdirectories(&directory)).unwrap_or_default().into_iter().map(Home).collect()
 }
 
 /// Returns the records of the clusters that have nodes of the hub that a credential belongs to. The list is empty
@@ -187,20 +183,6 @@ fn read_record(directory: &Path) -> Result<Option<HubInstallation>> {
     }
 }
 
-fn only_operator(directory: &Path) -> Result<Option<PathBuf>> {
-    let credentials = subdirectories(directory).into_iter().map(|home| home.join(OPERATOR));
-    let found: Vec<PathBuf> = credentials.filter(|path| path.exists()).collect();
-    match found.as_slice() {
-        [] => Ok(None),
-        [only] => Ok(Some(only.clone())),
-        several => {
-            let paths: Vec<_> = several.iter().map(|path| path.display().to_string()).collect();
-            let hint = format!("select one with --operator: {}", paths.join(", "));
-            Err(Hint::error("several hubs were installed from this machine", hint))
-        }
-    }
-}
-
 /// A context's name as that of a file: names of clouds have slashes and colons.
 fn file_name(context: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "-_.@".contains(c);
@@ -242,25 +224,5 @@ mod tests {
         let relative = retired.strip_prefix(directory.path()).unwrap().to_string_lossy().replace('\\', "/");
         let expected = format!("`~/.config/isthmus/{}`", relative.replace("ID", "<cluster ID>"));
         assert!(include_str!("../../../docs/getting-started/kind.md").contains(&expected), "{expected}");
-    }
-
-    #[test]
-    fn the_only_credential_is_found_and_several_are_named() {
-        let directory = tempfile::tempdir().unwrap();
-        assert_eq!(only_operator(&directory.path().join("absent")).unwrap(), None);
-        let credential = |context: &str| {
-            let home = Home(directory.path().join(context));
-            fs::create_dir_all(home.path()).unwrap();
-            fs::write(home.operator(), "{}").unwrap();
-            home
-        };
-        let east = credential("kind-east");
-        assert_eq!(only_operator(directory.path()).unwrap(), Some(east.operator()));
-        let west = credential("kind-west");
-        let error = crate::failure::describe(&only_operator(directory.path()).unwrap_err());
-        assert!(error.contains("kind-east/operator.json") && error.contains("kind-west/operator.json"), "{error}");
-        let retired = west.retire("0123").unwrap();
-        assert!(retired.join(OPERATOR).exists(), "nothing is lost");
-        assert_eq!(only_operator(directory.path()).unwrap(), Some(east.operator()));
     }
 }

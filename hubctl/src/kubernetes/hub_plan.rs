@@ -5,24 +5,30 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use hint::Hint;
 use hub_client::OperatorCredential;
-use identity::{files, root_hash};
+use identity::files;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace, Node, Secret, Service};
 use kube::api::{Api, ListParams};
 use kube::{Client, ResourceExt as _};
 use mesh::CollectTree as _;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use super::client::explain;
 use super::home::{Address, Home, HubInstallation, other_nodes};
-use super::manifests::{self, HUB_NAMESPACE, Hub, ServiceType, Voter, hub_pod_name, hub_secret_name, voter_services};
+use super::manifests::{
+    self, HUB_NAMESPACE, Hub, MANAGED_BY, PART_OF, ServiceType, Voter, hub_pod_name, hub_secret_name, voter_services,
+};
 use super::object::Object;
+use super::settings::{HubSettings, PlatformDefaults};
 use super::{apply, hub_address, hub_pods};
 use crate::hub_nodes::membership::Membership;
 use crate::hub_nodes::node_config;
 use crate::output::note;
+use crate::selection::Identity;
 
+/// The ConfigMap with the values, and its key.
+pub(crate) const RECORD: (&str, &str) = ("installation", "hub.json");
 const INTERVAL: Duration = Duration::from_secs(1);
 
 /// A pod that was added from another copy of the files gets its certificate here.
@@ -47,12 +53,43 @@ pub(crate) fn plan(home: &Home, installation: &HubInstallation) -> Result<Hub> {
     })
 }
 
-/// Takes image and nodes from the cluster, if it has the hub: they may have been changed from another copy of the record.
+/// The values as the cluster stores them, so that a command with an older copy of the hub directory keeps them too.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct StoredValues {
+    /// They count only while this image runs. Another one was installed by a program that does not store them.
+    image: String,
+    service_type: ServiceType,
+    storage_class: Option<String>,
+    settings: HubSettings,
+    defaults: PlatformDefaults,
+}
+
+/// The ConfigMap with the values of an installation.
+pub(crate) fn record(installation: &HubInstallation) -> Result<Object> {
+    let HubInstallation { image, service_type, storage_class, settings, defaults, .. } = installation.clone();
+    let text = serde_json::to_string(&StoredValues { image, service_type, storage_class, settings, defaults })?;
+
+    let mut metadata = manifests::namespace(HUB_NAMESPACE).metadata;
+    metadata.namespace = metadata.name.replace(RECORD.0.to_owned());
+    metadata.labels = Some([MANAGED_BY, PART_OF].map(|(key, value)| (key.to_owned(), value.to_owned())).into());
+    Object::new(&ConfigMap { metadata, data: Some([(RECORD.1.to_owned(), text)].into()), ..ConfigMap::default() })
+}
+
+/// Everything that `hubctl` applies for an installation.
+pub(crate) fn objects(home: &Home, installation: &HubInstallation) -> Result<Vec<Object>> {
+    Ok([plan(home, installation)?.objects()?, vec![record(installation)?]].concat())
+}
+
+/// Takes image, nodes and values from the cluster, if it has the hub: they may have been changed from another copy of the
+/// record.
 pub(crate) async fn adopt_running(client: &Client, installation: &mut HubInstallation) -> Result<()> {
     let set = hub_pods::api::<StatefulSet>(client).get_opt("hub").await.map_err(explain)?;
     if let Some(image) = set.and_then(|set| set.spec.template.spec?.containers.into_iter().next()?.image) {
         installation.image = image;
     }
+    adopt_values(client, installation).await?;
+
     let config_map = hub_pods::api::<ConfigMap>(client).get_opt("hub").await.map_err(explain)?;
     match config_map.and_then(|config_map| config_map.data?.into_values().next()) {
         Some(config) => {
@@ -60,6 +97,26 @@ pub(crate) async fn adopt_running(client: &Client, installation: &mut HubInstall
         }
         None => Ok(()),
     }
+}
+
+async fn adopt_values(client: &Client, installation: &mut HubInstallation) -> Result<()> {
+    let record = hub_pods::api::<ConfigMap>(client).get_opt(RECORD.0).await.map_err(explain)?;
+    let Some(text) = record.and_then(|record| record.data?.remove(RECORD.1)) else { return Ok(()) };
+
+    let stored: StoredValues = serde_json::from_str(&text).map_err(|error| {
+        let message = format!("the ConfigMap {HUB_NAMESPACE}/{} cannot be read: {error}", RECORD.0);
+        Hint::error(
+            message,
+            "use the hubctl version that wrote it, or delete it to use the values in the hub directory",
+        )
+    })?;
+    if stored.image == installation.image {
+        installation.service_type = stored.service_type;
+        installation.storage_class = stored.storage_class;
+        installation.settings = stored.settings;
+        installation.defaults = stored.defaults;
+    }
+    Ok(())
 }
 
 fn adopt(config: &str, installation: &mut HubInstallation) -> Result<()> {
@@ -111,15 +168,26 @@ pub(crate) async fn lists_other_locations(client: &Client) -> Result<bool> {
     Ok(Membership { nodes: nodes.unwrap_or_default(), ..Membership::default() }.is_spread())
 }
 
-/// Whether the cluster has the keys of a hub with another root. Node IDs and addresses do not tell two hubs apart.
-pub(crate) async fn has_foreign_hub(client: &Client, home: &Home) -> Result<bool> {
+/// The hub whose keys the cluster has, if any.
+pub(crate) async fn running_hub(client: &Client) -> Result<Option<Identity>> {
     let [.., roots_file] = Voter::tls_files();
     let secret = hub_pods::api::<Secret>(client).get_opt(&hub_secret_name(1)).await.map_err(explain)?;
-    let Some(roots) = secret.and_then(|secret| secret.data?.remove(roots_file)) else { return Ok(false) };
+    let roots = secret.and_then(|secret| secret.data?.remove(roots_file));
+    Ok(roots.map(|roots| Identity::of_pem(&String::from_utf8_lossy(&roots.0))))
+}
 
-    let hashes = |pem: &str| anyhow::Ok(Vec::from_iter(files::certs_from_pem(pem)?.iter().map(|it| root_hash(it))));
-    let own = [hashes(&OperatorCredential::load(&home.operator())?.hub_roots_pem)?, home.retired_roots()?].concat();
-    Ok(!hashes(&String::from_utf8_lossy(&roots.0))?.iter().any(|root| own.contains(root)))
+/// Whether the cluster has the keys of a hub with another root. Node IDs and addresses do not tell two hubs apart.
+pub(crate) async fn has_foreign_hub(client: &Client, home: &Home) -> Result<bool> {
+    let Some(running) = running_hub(client).await? else { return Ok(false) };
+
+    let mut own = Identity::of_credential(&OperatorCredential::load(&home.operator())?);
+    own.extend(&Identity::of_roots(home.retired_roots()?));
+    Ok(!own.is_same(&running))
+}
+
+/// The Services of the hub's pods.
+pub(crate) async fn services(client: &Client) -> Result<Vec<Service>> {
+    Ok(hub_pods::api::<Service>(client).list(&ListParams::default()).await.map_err(explain)?.items)
 }
 
 /// Writes the members in other locations into the cluster's ConfigMap and into its record. No pod restarts.

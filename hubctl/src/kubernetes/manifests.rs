@@ -23,11 +23,13 @@ use anyhow::Result;
 use config::mesh_config::ROOT_NAMESPACE;
 use federation_crds::crds::{self, Strictness};
 use injection::{Revision, Scope};
-use k8s_openapi::api::core::v1::ConfigMap;
+use k8s_openapi::api::core::v1::{ConfigMap, Service};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use mesh::model::{ClusterName, Namespace};
 use serde::{Deserialize, Serialize};
 
+use super::exposure;
+use super::load_balancers::LoadBalancers;
 use super::object::Object;
 use super::profile::Profile;
 use super::settings::{MemberSettings, PlatformDefaults};
@@ -45,7 +47,7 @@ pub(crate) use parts::{
     CNI_NAMESPACE, HUB_NAMESPACE, MANAGED_BY, NAME_LABEL, OF_GATEWAYS, OF_PROFILE, PART_OF, namespace, namespace_of,
 };
 pub(crate) use roles::{GATEWAY_MANAGER, gateway_manager};
-pub(crate) use secret_reader::SECRET_READER;
+pub(crate) use secret_reader::{SECRET_READER, granted as secret_reader};
 
 /// What a member cluster gets. It is recorded there, so that `join-cluster` and `install` each keep what the other chose.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -60,7 +62,7 @@ pub(crate) struct Member {
     /// Whether Istio's injector was found when this was installed.
     #[serde(default)]
     pub(crate) beside_istio: bool,
-    /// What the operator chose with `--values`.
+    /// The values that are not about the gateways or the profile.
     #[serde(default)]
     pub(crate) settings: MemberSettings,
     #[serde(default)]
@@ -68,14 +70,13 @@ pub(crate) struct Member {
     /// Whether the operator chose to leave the cluster's DNS alone.
     #[serde(default)]
     pub(crate) no_dns: bool,
-}
-
-/// What only `join-cluster` applies: the operator may delete these objects, and nothing brings them back.
-#[derive(Debug, Clone)]
-pub(crate) struct Grants {
-    /// Namespaces of others whose Secrets the agent may read.
+    /// Namespaces of others whose Secrets the agent may read. The operator may delete such a grant, so the grants are their
+    /// own record.
+    #[serde(skip)]
     pub(crate) secrets_in: Vec<Namespace>,
-    pub(crate) join: JoinSecret,
+    /// Whether the cluster was restored, and has yet to show that it can exchange calls as before.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_recovering: bool,
 }
 
 impl Member {
@@ -94,7 +95,31 @@ impl Member {
             settings: MemberSettings::default(),
             defaults: PlatformDefaults::default(),
             no_dns: false,
+            secrets_in: Vec::new(),
+            is_recovering: false,
         }
+    }
+
+    /// Lets the agent read the Secrets of additional namespaces.
+    pub(crate) fn grant_secrets(&mut self, namespaces: &[Namespace]) {
+        self.secrets_in.extend_from_slice(namespaces);
+        self.secrets_in.sort();
+        self.secrets_in.dedup();
+    }
+
+    /// Asks this platform for an internal load balancer wherever the settings ask another cloud for one.
+    pub(crate) fn keep_internal_on(&mut self, platform: &LoadBalancers) {
+        self.settings.gateway_service.keep_internal_on(platform, &self.gateways.annotations);
+        for annotations in self.profile.edge_gateways.iter_mut().map(|gateway| &mut gateway.service_annotations) {
+            annotations.extend(exposure::translation(annotations, platform));
+        }
+    }
+
+    /// The Services of all gateways.
+    pub(crate) fn services(&self) -> Result<Vec<Service>> {
+        let objects = [self.gateway_services()?, self.profile_objects()?].concat();
+        let services = objects.into_iter().filter(|object| object.resource.kind == "Service");
+        Ok(services.map(|object| serde_json::from_value(object.content)).collect::<Result<_, _>>()?)
     }
 
     /// The operator's settings with the defaults of the platform.
@@ -107,8 +132,9 @@ impl Member {
         self.gateways.services(&self.effective_settings()).iter().map(Object::new).collect()
     }
 
-    /// What the cluster needs to join, in the order in which it is applied. CRDs come before.
-    pub(crate) fn control_plane(&self, grants: Option<&Grants>) -> Result<Vec<Object>> {
+    /// What the cluster needs to join, in the order in which it is applied. CRDs come before. Only `join-cluster` has a
+    /// `join`: the operator may delete that Secret, and nothing brings it back.
+    pub(crate) fn control_plane(&self, join: Option<&JoinSecret>) -> Result<Vec<Object>> {
         let mut own_namespace = namespace(mesh::model::SYSTEM_NAMESPACE);
         rollout::request_readiness_gates(&mut own_namespace, &self.gateways.services(&self.effective_settings()));
         let mut objects = vec![Object::new(&own_namespace)?];
@@ -118,10 +144,10 @@ impl Member {
             objects.extend(gateway_manager(namespace.as_str())?);
         }
         objects.extend(self.record_and_roles()?);
-        if let Some(Grants { secrets_in, join }) = grants {
-            for namespace in secrets_in {
-                objects.extend(secret_reader::granted(namespace)?);
-            }
+        for namespace in &self.secrets_in {
+            objects.extend(secret_reader(namespace)?);
+        }
+        if let Some(join) = join {
             objects.push(Object::new(&agent::join_secret(join)?)?);
         }
 

@@ -7,6 +7,7 @@ use k8s_openapi::api::core::v1::Node;
 use kube::ResourceExt as _;
 use mesh::CollectTree as _;
 
+use super::load_balancers::LoadBalancers;
 use super::settings::PlatformDefaults;
 
 /// The first version of GKE with load balancers for UDP and TCP at once.
@@ -35,20 +36,6 @@ pub(crate) enum Distribution {
     Other,
 }
 
-/// The controller that implements Services of the type LoadBalancer.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum LoadBalancers {
-    /// The legacy controller of AWS, which gives a Service with UDP and TCP no address.
-    AwsLegacy,
-    /// The AWS Load Balancer Controller.
-    AwsController,
-    AwsAutoMode,
-    Google,
-    /// With the location of the nodes.
-    Hetzner(Option<String>),
-    Other,
-}
-
 impl Platform {
     /// Recognizes a cluster by the `gitVersion` of its API server, its API groups and its nodes.
     pub(crate) fn detect(git_version: &str, groups: &BTreeSet<String>, nodes: &[Node]) -> Self {
@@ -71,6 +58,8 @@ impl Platform {
             if groups.contains("elbv2.k8s.aws") { LoadBalancers::AwsController } else { LoadBalancers::AwsLegacy }
         } else if has_provider("gce") {
             LoadBalancers::Google
+        } else if has_provider("azure") {
+            LoadBalancers::Azure
         } else if has_provider("hcloud") {
             LoadBalancers::Hetzner(
                 nodes.iter().find_map(|it| it.labels().get("topology.kubernetes.io/region").cloned()),
@@ -115,7 +104,7 @@ impl Platform {
                 let key = "load-balancer.hetzner.cloud/location";
                 defaults.annotations.extend(location.clone().map(|location| (key.to_owned(), location)));
             }
-            LoadBalancers::Other => {}
+            LoadBalancers::Azure | LoadBalancers::Other => {}
         }
         defaults
     }

@@ -1,7 +1,9 @@
 //! What `hubctl install` adds to a member cluster, and how it is read from Istio's IstioOperator. Pure.
 
+mod check;
 mod fields;
 mod gateways;
+mod installed;
 mod overlay;
 mod read;
 
@@ -15,8 +17,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-pub(crate) use fields::read_values;
 pub(crate) use gateways::STATUS_PORT;
+pub(crate) use overlay::Base;
 pub(crate) use read::{Request, read};
 
 /// A profile with the operator's changes. The default is what `join-cluster` alone installs.
@@ -50,6 +52,16 @@ pub(crate) struct Cni {
     /// Settings for the node agent's pods, with the same keys as `agent`. One pod runs on each node, and the pods
     /// tolerate every taint by default.
     pub(crate) pods: PodOptions,
+}
+
+impl Cni {
+    const DIRECTORY_HINT: &str = "use a short absolute path without spaces";
+
+    /// The plugin is a `#!` line with two paths below it, and kernels read 255 bytes of that.
+    fn is_directory(path: &str) -> bool {
+        let is_allowed = |it: char| it.is_ascii_alphanumeric() || "_./-".contains(it);
+        path.starts_with('/') && (2..=65).contains(&path.len()) && path.chars().all(is_allowed)
+    }
 }
 
 impl Default for Cni {
@@ -165,4 +177,4 @@ pub(crate) struct Autoscaling {
 }
 
 #[cfg(test)]
-mod tests;
+pub(super) mod tests;

@@ -11,6 +11,8 @@ use serde::{Deserialize, Serialize};
 use settings::hub::Hub;
 use settings::{ClusterConfig, InvalidField, Overrides};
 
+use super::exposure;
+use super::load_balancers::LoadBalancers;
 use super::profile::{DNS_LABEL, PodOptions};
 
 /// The port of the webhooks in the agent's pod. The firewalls of private GKE and EKS clusters let the API server reach it.
@@ -161,6 +163,13 @@ impl ServiceOptions {
         for (key, value) in defaults.iter().filter(|(key, _)| !(has_scheme && chooses_scheme(key))) {
             self.annotations.entry(key.clone()).or_insert_with(|| value.clone());
         }
+    }
+
+    /// Asks this platform for internal load balancers, if these options or the `additional` annotations ask another cloud.
+    pub(crate) fn keep_internal_on(&mut self, platform: &LoadBalancers, additional: &BTreeMap<String, String>) {
+        let mut all = self.annotations.clone();
+        all.extend(self.per_pod.iter().map(|pod| &pod.annotations).chain([additional]).flat_map(Clone::clone));
+        self.annotations.extend(exposure::translation(&all, platform));
     }
 
     fn has_scheme(&self) -> bool {
@@ -322,12 +331,10 @@ impl HubSettings {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::kubernetes::profile::read_values;
-    use crate::manifests::SourceText;
+    use crate::kubernetes::values::tests::configured;
 
     fn read(text: &str) -> Result<MemberSettings> {
-        let (settings, _): (MemberSettings, _) =
-            read_values::<_, Workloads>(&SourceText { source: "file".to_owned(), text: text.to_owned() })?;
+        let settings = configured(&[text])?.settings;
         settings.check().map(|()| settings)
     }
 
@@ -337,7 +344,7 @@ mod tests {
         assert!(read("pods: {resources: {limits: {cpu: 1}}}").unwrap().workloads.pods.resources.is_some());
 
         for (text, expected) in [
-            ("pods: {toleration: [{operator: Exists}]}", "values.pods.toleration[0].operator: unknown field"),
+            ("pods: {toleration: [{operator: Exists}]}", "values.pods.toleration: unknown field"),
             ("gatewayPods: {tolerations: [{operater: Exists}]}", "operater: unknown field"),
             ("pods: {replicas: 3}", "pods.replicas"),
             ("pods: {annotations: {prometheus.io/scrape: true}}", "values.pods.annotations.prometheus.io/scrape: "),

@@ -216,5 +216,8 @@ async fn what_is_not_there_is_named_with_a_hint() {
     );
     let (code, _, stderr) = hubctl(home, &["--context", "kind-east", "--fleet", "/x", "proxy-status"]).await;
     assert_eq!(code, Some(1));
-    assert!(stderr.starts_with("error: --context and --fleet select different installations\nhint: "), "{stderr}");
+    assert!(
+        stderr.starts_with("error: --fleet and --context kind-east select different installations\nhint: "),
+        "{stderr}"
+    );
 }

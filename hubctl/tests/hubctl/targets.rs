@@ -35,14 +35,17 @@ fn a_context_selects_its_hub_and_no_other() {
     let home = tempfile::tempdir().unwrap();
     let home = home.path();
     install_hub(home, "live", 1);
-    for line in ["hub restore missing", "hub remove 2", "hub add", "drain east", "token create --cluster a"] {
+    for line in ["hub backup b", "hub remove 2", "hub add", "drain east", "token create --cluster a"] {
         let stderr = fails(home, &format!("{line} --context drill"));
-        assert!(stderr.contains("--context names another target") && !stderr.contains("acting on"), "{line}: {stderr}");
+        assert!(
+            stderr.contains("which mesh --context drill belongs to") && !stderr.contains("acting on"),
+            "{line}: {stderr}"
+        );
     }
     install_hub(home, "drill", 3);
     assert!(fails(home, "hub restore missing --context drill").contains("acting on mesh drill"));
     let stderr = fails(home, "clusters --context drill --operator isthmus/live/operator.json");
-    assert!(stderr.contains("--context names another target"), "{stderr}");
+    assert!(stderr.contains("--operator and --context drill belong to different meshes"), "{stderr}");
 }
 
 #[cfg(fleets)]

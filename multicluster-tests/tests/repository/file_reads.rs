@@ -44,7 +44,7 @@ const EXCEPTIONS: &[&str] = &[
     "sidecar/src/command.rs",
     // Standard input as a terminal, a socket or a signal to exit.
     "crates/playground/src/main.rs",
-    "hubctl/src/commands/install_profile.rs",
+    "hubctl/src/consent.rs",
     "hubctl/src/reexec.rs",
     // Test code.
     "hubctl/src/kubernetes/charts/generate.rs",

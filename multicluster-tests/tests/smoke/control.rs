@@ -423,14 +423,11 @@ async fn a_command_that_changes_something_says_which_mesh_it_acts_on() {
     std::fs::copy(scenario.fleet.layout.operator(), installed.join("operator.json")).unwrap();
     let record = r#"{"context": "kind-hub", "clusterUid": "1", "meshId": "demo", "image": "i", "serviceType": "node-port", "voters": [{"api": "hub:7443", "join": "hub:7444"}]}"#;
     std::fs::write(installed.join("installation.json"), record).unwrap();
-    let printed = stderr("token create --cluster b").await;
-    assert!(printed.starts_with(&format!("{acting}warning: ")), "{printed}");
-    assert!(printed.contains("--fleet ") && printed.contains("--context kind-hub"), "{printed}");
-    let printed = stderr("token create --cluster c --context kind-hub").await;
-    assert!(
-        printed.starts_with("acting on mesh demo (hub on context kind-hub") && !printed.contains("warning"),
-        "{printed}"
-    );
+    // The fleet and the installation have one root, so they are one mesh.
+    for line in ["token create --cluster b", "token create --cluster c --context kind-hub"] {
+        let printed = stderr(line).await;
+        assert!(printed.starts_with("acting on mesh demo (") && !printed.contains("warning"), "{line}: {printed}");
+    }
     let printed = stderr(&format!("token create --cluster d --fleet {}", scenario.path().display())).await;
     assert!(printed.starts_with(&acting) && !printed.contains("warning"), "{printed}");
 }

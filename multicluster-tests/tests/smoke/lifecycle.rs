@@ -41,9 +41,10 @@ fn a_fleet_that_is_in_the_way_is_named_and_one_that_crashed_is_cleared() {
     std::fs::write(user.0.path().join("one/starting"), "").expect("a file");
     user.check("fleet up -f f.yaml --dir one", true, "cleaning up after a previous start");
     user.check("fleet up -f f.yaml --dir two", true, "ready");
-    for command in ["clusters", "check", "token list", "fleet status"] {
-        user.check(command, false, "hint: choose one with --fleet");
+    for command in ["clusters", "check", "token list"] {
+        user.check(command, false, "this machine knows 2 meshes, and the command names none:\n  --fleet ");
     }
+    user.check("fleet status", false, "hint: choose one with --fleet");
 }
 
 #[test]

@@ -122,6 +122,9 @@ pub struct RefusedFact {
     pub reason: String,
     /// The explanation.
     pub message: String,
+    /// For a CA that waits for acceptance, the fingerprints under which it can be accepted.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub fingerprints: Vec<String>,
     /// Its revision at the hub.
     pub revision: u64,
 }

@@ -1,6 +1,6 @@
 //! The agent's standing at the hub.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use mesh::model::{ClusterName, Scope, ScopeRecord};
 use serde::{Deserialize, Serialize};
@@ -29,6 +29,9 @@ pub struct Membership {
     /// The scopes that this agent enforces, and its own.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub scopes_in_effect: BTreeMap<ClusterName, ScopeRecord>,
+    /// The hashes of the hub's roots, which tell two meshes with the same ID apart.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub hub_roots: BTreeSet<String>,
     /// Why the last call to the hub failed.
     pub hub_error: Option<String>,
 }

@@ -17,7 +17,7 @@ const BLOCKERS_SHOWN: usize = 2;
 
 /// Exit code 1 if a namespace is blocked, or if something could not be read.
 pub(super) async fn run(context: &Context, only: Option<&str>) -> Result<u8> {
-    let name = match context.named_contexts().as_slice() {
+    let name = match context.options().named_contexts().as_slice() {
         [] => client::current_context()?,
         [name] => name.clone(),
         _ => return Err(Hint::error("--from-istio checks one cluster at a time", "pass one name to --context")),

@@ -24,7 +24,7 @@ pub(super) struct Authority {
 impl Authority {
     pub(super) fn find(context: &Context, options: RootOptions) -> Result<Self> {
         if let Some(directory) = options.dir {
-            return Self::open(&directory, context.operator.clone());
+            return Self::open(&directory, context.named_credential().map(Path::to_owned));
         }
         let file = std::path::absolute(context.operator_file()?)?;
         let home = Home::at(file.with_file_name("")).original()?;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use admin_api::agent::GetImports;
+use admin_api::live::Problem;
 use futures_util::future::join_all;
 use mesh::CollectTree as _;
 
@@ -15,6 +16,10 @@ use crate::installation::{Cluster, Import, Installation, Listener};
 /// Every check: hub, then per cluster its components and its paths, then requests, then ingress and egress gateways.
 pub(super) async fn checks(context: &Context, installation: &Installation) -> Vec<Check> {
     let mut checks = hub::checks(context);
+    for Problem { cluster, message } in installation.unreadable.clone() {
+        let seen = format!("{message}; hint: its own hops were not tested; see its state below");
+        checks.push(Check::new(format!("{cluster}: Kubernetes API"), async { Err(seen) }));
+    }
     for cluster in &installation.clusters {
         checks.extend(components(cluster));
         checks.extend(source::checks(cluster));
@@ -91,7 +96,7 @@ fn components(cluster: &Cluster) -> Vec<Check> {
     checks.extend(cluster.dns.iter().chain(&cluster.gateways).map(|process| admin(&process.name, &process.admin)));
     for (pod, sidecar) in cluster.meshed() {
         let (hop, ready) = (format!("{}: sidecar of {}", cluster.name, pod.name), ready(sidecar.admin.clone()));
-        checks.push(match sidecar.is_starting {
+        let check = match sidecar.is_starting {
             true => Check::optional(hop, async {
                 match ready.await {
                     (Verdict::Ok, seen) => Ok(seen),
@@ -99,7 +104,8 @@ fn components(cluster: &Cluster) -> Vec<Check> {
                 }
             }),
             false => Check::judged(hop, ready),
-        });
+        };
+        checks.push(check.in_group(format!("{}: sidecars", cluster.name), &pod.name));
     }
     checks
 }

@@ -1,6 +1,7 @@
 //! The hub: each node, and whether the nodes together can serve.
 
 use api::hub::{Kind, Member, ReadRequest};
+use hint::Hint;
 use hub_client::HubClient;
 
 use super::probe::{Check, PROBE_TIMEOUT, Verdict};
@@ -25,6 +26,11 @@ pub(super) fn checks(context: &Context) -> Vec<Check> {
     let mut checks = Vec::from_iter(
         nodes.chain([Check::new("hub: quorum", serves(client.clone())), versions::of_hub(client.clone())]),
     );
+
+    if let Err(Hint { message, hint }) = context.histories().counting(context.chosen_history()) {
+        let seen = hint::one_line(&hint::join(&message, &hint));
+        checks.push(Check::new("hub: history", async { Err(seen) }));
+    }
 
     let clusters = context.operator_file().map(|file| home::installations_of(&file)).unwrap_or_default();
     if clusters.iter().any(|cluster| cluster.location.is_some() || !cluster.other_nodes.is_empty()) {

@@ -11,7 +11,7 @@ use crate::installation::ForwardError;
 pub(super) const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The result of a probe.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Verdict {
     /// The hop works.
@@ -45,6 +45,17 @@ pub(crate) struct Finding {
     pub(crate) verdict: Verdict,
     /// The details of the result.
     pub(crate) detail: String,
+    #[serde(skip)]
+    pub(crate) group: Option<Group>,
+}
+
+/// The rows of one kind, of which a mesh has one for each service or pod.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Group {
+    /// The hop of a row that stands for many.
+    pub(crate) name: String,
+    /// The name of this row's service or pod.
+    pub(crate) subject: String,
 }
 
 /// One probe to run.
@@ -53,15 +64,21 @@ pub(crate) struct Check {
     pub(crate) hop: String,
     /// The future that runs the check.
     pub(crate) run: Pin<Box<dyn Future<Output = (Verdict, String)> + Send>>,
+    group: Option<Group>,
 }
 
 impl Check {
+    /// Lets the table join this row with others of the group `name`.
+    pub(crate) fn in_group(self, name: String, subject: &str) -> Self {
+        Self { group: Some(Group { name, subject: subject.to_owned() }), ..self }
+    }
+
     /// A hop whose probe returns its verdict.
     pub(crate) fn judged(
         hop: impl Into<String>,
         probe: impl Future<Output = (Verdict, String)> + Send + 'static,
     ) -> Self {
-        Self { hop: hop.into(), run: Box::pin(probe) }
+        Self { hop: hop.into(), run: Box::pin(probe), group: None }
     }
 
     /// A hop whose probe returns details or an error.
@@ -75,7 +92,7 @@ impl Check {
                 Err(why) => (Verdict::Fail, why),
             }
         };
-        Self { hop: hop.into(), run: Box::pin(run) }
+        Self::judged(hop, run)
     }
 
     /// Like `new`, but for a hop that traffic does not need.
@@ -89,7 +106,7 @@ impl Check {
                 Err(why) => (Verdict::Warn, why),
             }
         };
-        Self { hop: hop.into(), run: Box::pin(run) }
+        Self::judged(hop, run)
     }
 }
 
@@ -97,15 +114,15 @@ impl Check {
 pub(crate) async fn run_all(checks: Vec<Check>) -> Vec<Finding> {
     let mut running = Vec::new();
     for check in checks {
-        running.push((check.hop, tokio::spawn(check.run)));
+        running.push((check.hop, check.group, tokio::spawn(check.run)));
     }
     let mut findings = Vec::new();
-    for (hop, task) in running {
+    for (hop, group, task) in running {
         let (verdict, detail) = match task.await {
             Ok(found) => found,
             Err(error) => (Verdict::Fail, format!("the probe could not run: {error}")),
         };
-        findings.push(Finding { hop, verdict, detail });
+        findings.push(Finding { hop, verdict, detail, group });
     }
     findings
 }

@@ -61,7 +61,7 @@ async fn of_cluster(installation: &Installation, cluster: &Cluster) -> [Finding;
 fn row(item: &str, judged: Result<Judged>) -> Finding {
     let untested = |error| (Verdict::Warn, format!("not tested: {}", crate::failure::of(&error).error));
     let (verdict, detail) = judged.unwrap_or_else(untested);
-    Finding { hop: format!("production: {item}"), verdict, detail }
+    Finding { hop: format!("production: {item}"), verdict, detail, group: None }
 }
 
 async fn hub_nodes(hub: Result<HubClient>) -> Result<Judged> {

@@ -42,16 +42,19 @@ pub(super) fn checks(import: &Import, to: &Cluster, observations: &Observations)
         protocol,
     };
     let first = client.zip(import.ports.first()).map(|((_, sidecar), port)| probe(sidecar, *port));
-    let mut checks: Vec<Check> = (!to.dns.is_empty()).then(|| dns_check(&host, to, first)).into_iter().collect();
+    let of_name = || dns_check(&host, to, first).in_group(format!("{}: dns names of imports", to.name), &import.name);
+    let mut checks = Vec::from_iter((!to.dns.is_empty()).then(of_name));
+
+    let in_group = |check: Check| check.in_group(format!("{} -> services in {}", to.name, import.from), &import.name);
     let Some((pod, sidecar)) = client else {
         let why = format!("not tested: no sidecar in {} can send a probe", to.name);
-        checks.push(Check::optional(format!("{} -> {host} in {}", to.name, import.from), async { Err(why) }));
+        checks.push(in_group(Check::optional(format!("{} -> {host} in {}", to.name, import.from), async { Err(why) })));
         return checks;
     };
     for (port, protocol) in import.ports.iter().copied() {
         let (transport, tested) = if protocol == Protocol::Udp { ("/udp", " (route only)") } else { ("", "") };
         let hop = format!("{}/{} -> {host}:{port}{transport} in {}{tested}", to.name, pod.workload, import.from);
-        checks.push(Check::judged(hop, probe(sidecar, (port, protocol)).run()));
+        checks.push(in_group(Check::judged(hop, probe(sidecar, (port, protocol)).run())));
     }
     checks
 }

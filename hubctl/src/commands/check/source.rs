@@ -12,7 +12,7 @@ const EXPORT_PROBLEMS: [&str; 7] =
 pub(super) fn checks(cluster: &Cluster) -> [Check; 3] {
     let agents: Vec<_> = cluster.agents.iter().map(|agent| agent.admin.clone()).collect();
     [
-        Check { hop: format!("{}: manifests", cluster.name), run: Box::pin(manifests(agents.clone())) },
+        Check::judged(format!("{}: manifests", cluster.name), manifests(agents.clone())),
         Check::judged(format!("{}: storage", cluster.name), storage(agents)),
         Check::optional(format!("{}: exports", cluster.name), exports(cluster.agent.clone())),
     ]

@@ -21,21 +21,26 @@ pub(super) async fn standing(context: &Context, installation: &Installation) -> 
 
 pub(super) fn checks(context: &Context, installation: &Installation, standing: &Arc<Standing>) -> Vec<Check> {
     let client = context.hub().map_err(|error| format!("{error:#}"));
-    let names: Vec<&String> = installation.clusters.iter().map(|cluster| &cluster.name).collect();
+    let is_member = |name: &&String| standing.members.iter().flatten().any(|member| member == *name);
+    let unreadable = installation.unreadable.iter().map(|problem| &problem.cluster).filter(is_member);
+    let names: Vec<&String> = installation.clusters.iter().map(|cluster| &cluster.name).chain(unreadable).collect();
     let others = standing.members.iter().flatten().filter(|member| !names.contains(member));
     let unchecked = others.clone().map(|name| {
         let why = format!("not checked: it is a member of the mesh, but {}", installation.why_unknown());
         Check::optional(format!("{name}: processes"), async move { Err(why) })
+            .in_group("other members: processes".to_owned(), name)
     });
     let state = |name: &String| {
+        let subject = name.clone();
         let (client, standing, name) = (client.clone(), Arc::clone(standing), name.clone());
-        Check::optional(format!("{name}: state"), async move {
+        let check = Check::optional(format!("{name}: state"), async move {
             if let Some(problem) = standing.problem(&name) {
                 return Err(problem);
             }
             let lease = lease_is_live(client, &name).await.map_err(|why| hint::one_line(&why))?;
             judge(&name, &reachability::evaluate(&name, lease, &standing.observations))
-        })
+        });
+        check.in_group("members: state".to_owned(), &subject)
     };
     names.iter().copied().chain(others).map(state).chain(unchecked).collect()
 }

@@ -50,7 +50,7 @@ impl Api {
 
     pub(super) async fn answer(&self, path: &str, query: &str) -> Result<Reply, Refusal> {
         let (query, context) = (Query::parse(query), self.context.clone());
-        let current = self.installation.get(Box::pin(async move { context.partial_installation().await })).await?;
+        let current = self.installation.get(Box::pin(async move { context.current_installation().await })).await?;
         let installation = &*current;
         match path {
             "/api/mesh" => document(&Box::pin(clusters::mesh(&self.context, installation)).await),

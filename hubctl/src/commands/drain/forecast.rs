@@ -7,7 +7,7 @@ use mesh::CollectTree as _;
 use serde::Serialize;
 
 use super::callers::{Caller, is_infrastructure};
-use super::policies::{DeniedCallers, PolicyChanges};
+use super::policies::{DeniedCallers, PolicyChanges, lacking_in};
 use crate::output::Table;
 
 /// The most services that a warning names.
@@ -170,8 +170,7 @@ fn missing_policies(cluster: &str, answers: &[(&str, &Dependence)], lifted: Vec<
     for (service, restrictions) in &own.restrictions {
         let serves = |other: &str| own.services.get(service).is_some_and(|it| it.pods.contains_key(other));
         for (other, answer) in answers.iter().filter(|(name, _)| *name != cluster && serves(name)) {
-            let there = answer.restrictions.get(service).into_iter().flatten().filter(|it| it.is_on_all_pods);
-            let lacking = restrictions.iter().filter(|own| there.clone().all(|it| it.digest != own.digest));
+            let lacking = lacking_in(answer, service, restrictions);
             missing.extend(lacking.map(|it| format!("{} for {service} in {other}", it.policy)));
         }
     }

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use admin_api::agent::Dependence;
+use admin_api::agent::{Dependence, Restriction};
 use mesh::CollectTree as _;
 use mesh::request::{CallerNames, ClusterAccess, Move, MoveEffects};
 use serde::{Deserialize as _, Serialize};
@@ -54,8 +54,8 @@ struct MovedCalls<'a> {
 impl PolicyChanges {
     /// Compares the decisions of `cluster` with those of each cluster that would take over its calls.
     pub(super) fn of(cluster: &str, answers: &[(&str, &Dependence)]) -> Self {
-        let read = |answer: &Dependence| ClusterAccess::deserialize(answer.access.as_ref()?).ok();
-        let access: BTreeMap<_, _> = answers.iter().filter_map(|(name, it)| Some((*name, read(it)?))).collect_tree();
+        let access: BTreeMap<_, _> =
+            answers.iter().filter_map(|(name, it)| Some((*name, access_of(it)?))).collect_tree();
         let mut changes = Self::default();
 
         for calls in moved_calls(cluster, answers) {
@@ -88,6 +88,48 @@ impl PolicyChanges {
         let lifted = effects.lifted.into_keys().filter(|_| calls.callers == calls.from);
         self.lifted.extend(lifted.map(|policy| format!("{}/{} for {service} in {to}", policy.namespace, policy.name)));
     }
+}
+
+/// How the `new` instance of a member would authorize calls differently from the `old` one, for its own callers and those of
+/// the other clusters. `None` if an instance reports no rules that this `hubctl` can read.
+pub(in crate::commands) fn differences_of_instances<'a>(
+    old: &Dependence,
+    new: &Dependence,
+    others: impl Iterator<Item = &'a Dependence>,
+) -> Option<Vec<String>> {
+    let from = &access_of(old)?;
+    let to = &access_of(new)?;
+    let others = Vec::from_iter(others.filter_map(access_of));
+
+    let mut differences = BTreeSet::new();
+    for (service, restrictions) in &old.restrictions {
+        let lacking = |policy: &str| format!("it lacks {policy} for {service}");
+        if new.local_pods.contains_key(service) {
+            differences.extend(lacking_in(new, service, restrictions).map(|it| lacking(&it.policy)));
+        }
+
+        for callers in others.iter().chain([from]) {
+            let MoveEffects { denied, lifted } = Move { service, callers, from, to }.effects();
+            differences.extend(lifted.keys().map(|it| lacking(&format!("{}/{}", it.namespace, it.name))));
+            differences
+                .extend(denied.keys().map(|it| format!("its {}/{} denies calls to {service}", it.namespace, it.name)));
+        }
+    }
+    Some(differences.into_iter().collect())
+}
+
+/// The restrictions of a service that not all of its pods have in the cluster of `answer`.
+pub(super) fn lacking_in<'a>(
+    answer: &'a Dependence,
+    service: &str,
+    restrictions: &'a [Restriction],
+) -> impl Iterator<Item = &'a Restriction> + use<'a> {
+    let there = answer.restrictions.get(service).into_iter().flatten().filter(|it| it.is_on_all_pods);
+    restrictions.iter().filter(move |own| there.clone().all(|it| it.digest != own.digest))
+}
+
+fn access_of(answer: &Dependence) -> Option<ClusterAccess> {
+    ClusterAccess::deserialize(answer.access.as_ref()?).ok()
 }
 
 /// The calls that `cluster` serves today, once for each other cluster that they can move to.
@@ -153,6 +195,17 @@ mod tests {
         let changes =
             changes(json!({"east": answer("east", Some("north.demo")), "west": answer("west", Some(".demo"))}));
         assert_eq!(changes.lifted, ["a/own for a/api in west"]);
+    }
+
+    #[test]
+    fn a_new_instance_must_authorize_as_the_old_one() {
+        let instance = |allowed| serde_json::from_value::<Dependence>(answer("east", Some(allowed))).unwrap();
+        let west = serde_json::from_value::<Dependence>(answer("west", None)).unwrap();
+        let differences = |old, new| differences_of_instances(&instance(old), &instance(new), [&west].into_iter());
+
+        assert_eq!(differences("east.demo", "east.demo").unwrap(), Vec::<String>::new());
+        assert_eq!(differences("east.demo", ".demo").unwrap(), ["it lacks a/own for a/api"]);
+        assert_eq!(differences(".demo", "east.demo").unwrap(), ["its a/own denies calls to a/api"]);
     }
 
     #[test]

@@ -19,7 +19,7 @@ pub(super) async fn check_other_site(context: &Context, hub: &HubClient, cluster
         let evacuated = crate::commands::mesh::evacuated(hub).await.ok()?;
         evacuated.iter().find(|it| *it != cluster)?;
 
-        let installation = context.partial_installation().await.ok()?;
+        let installation = context.installation().await.ok()?;
         let has_ingress = |it: &Cluster| (it.name.clone(), it.edges.iter().any(|edge| edge.role == "ingress"));
         evacuated_sites(cluster, &evacuated, &installation.clusters.iter().map(has_ingress).collect())
     };

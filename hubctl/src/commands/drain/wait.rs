@@ -98,7 +98,7 @@ async fn confirmed_share(cluster: &Cluster) -> Option<u32> {
 
 pub(super) async fn is_confirmed_soon(context: &Context, name: &str) -> bool {
     let confirmed = async {
-        let installation = context.partial_installation().await?;
+        let installation = context.installation().await?;
         while confirmed_share(installation.cluster(name)?).await.is_none() {
             tokio::time::sleep(POLL_INTERVAL / 10).await;
         }

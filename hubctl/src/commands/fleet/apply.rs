@@ -38,7 +38,7 @@ pub(super) async fn apply(context: &Context, options: &Apply) -> Result<u8> {
     if !slices.wanted.is_empty() {
         parsed.extend(manifests::parse(&[generated])?);
     }
-    let installation = Installation::of_fleet(Arc::new(fleet.clone())).await?;
+    let installation = Installation::of_processes(Arc::new(fleet.clone()));
     let found = new_findings(&installation, cluster, &parsed).await?;
     if !found.is_empty() {
         note(findings::render(found.iter().map(|finding| (&cluster.name, finding)), false).trim_end());
@@ -77,7 +77,7 @@ pub(super) async fn delete(context: &Context, options: &Manifests) -> Result<u8>
         }
     };
     print(context, &deleted)?;
-    acknowledge::wait(Installation::of_fleet(Arc::new(fleet)).await?.cluster(&options.cluster)?, &expected).await?;
+    acknowledge::wait(Installation::of_processes(Arc::new(fleet)).cluster(&options.cluster)?, &expected).await?;
     Ok(0)
 }
 

@@ -19,6 +19,7 @@ use crate::failure::{describe_hub_error, unreadable_file};
 use crate::hub_nodes::admin::Admin;
 use crate::hub_nodes::membership::{Nodes, for_clients, role};
 use crate::output::{self, note};
+use crate::selection::Identity;
 
 /// The end of the year 9999, after which RFC 3339 has no dates.
 const LAST_DATE_MS: u64 = 253_402_300_799_000;
@@ -42,7 +43,10 @@ pub(super) async fn take(context: &Context, options: TakeBackup) -> Result<u8> {
         ));
     }
     let file = download(&Admin::new(context)?, BackupRequest { stale: options.stale }).await?;
-    let backup = Backup::decode(&file, identity::sha256).context("the hub sent an invalid backup")?;
+    let mut backup = Backup::decode(&file, identity::sha256).context("the hub sent an invalid backup")?;
+    backup.hub_roots = Identity::of_credential(&context.operator()?).roots.into_iter().collect();
+
+    let file = backup.encode(identity::sha256);
     backup_file::save(&options.file, &file, |earlier| {
         Backup::decode(earlier, identity::sha256).is_ok_and(|earlier| supersedes(&backup.state, &earlier.state))
     })?;
@@ -102,7 +106,7 @@ fn keys(state: &State, kind: Kind) -> impl Iterator<Item = &Key> {
     state.resources().keys().filter(move |key| key.kind() == kind)
 }
 
-fn print(context: &Context, Backup { metadata, state }: &Backup) -> Result<()> {
+fn print(context: &Context, Backup { metadata, state, hub_roots }: &Backup) -> Result<()> {
     let created = date(metadata.created_at_ms);
     let nodes = nodes(metadata);
     let history = state.history_id().map(|id| id.to_string());
@@ -114,6 +118,7 @@ fn print(context: &Context, Backup { metadata, state }: &Backup) -> Result<()> {
             "meshId": metadata.mesh_id, "createdAt": created, "source": source, "revision": state.revision(),
             "featureLevel": state.feature_level(), "historyId": history, "clusters": clusters(state),
             "exports": exports, "tokens": state.tokens().len(), "nodes": members::document(&nodes),
+            "hubRoots": hub_roots,
         });
         return output::document(context.output, &document);
     }

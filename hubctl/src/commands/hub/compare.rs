@@ -13,7 +13,8 @@ use serde_json::json;
 use tokio::time::Instant;
 
 use crate::context::Context;
-use crate::hub_nodes::admin::{Admin, Answer};
+use crate::hub_nodes::admin::Admin;
+use crate::hub_nodes::survey::Answer;
 use crate::output::{self, Table, note};
 
 const INTERVAL: Duration = Duration::from_millis(100);

@@ -4,9 +4,11 @@ use anyhow::Result;
 use hint::Hint;
 use serde_json::json;
 
-use crate::cli::{AddNode, IssueNode, NamedNode, NodeAddress, NodeDirectories, ReplaceNode, Timeout};
-use crate::commands::join::member_name;
+use crate::cli::{
+    AddNode, IssueNode, NamedNode, NodeAddress, NodeDirectories, PromoteNode, RemoveNode, ReplaceNode, Timeout,
+};
 use crate::commands::mesh::records;
+use crate::consent::{Consent, Proposal};
 use crate::context::Context;
 use crate::hub_nodes::admin::Admin;
 use crate::hub_nodes::departure;
@@ -17,6 +19,7 @@ use crate::hub_nodes::places::Places;
 use crate::hub_nodes::platform::Platform;
 use crate::hub_nodes::replacement::{Order, Replacement, Step};
 use crate::hub_nodes::tolerance::{LocationNames, Tolerance};
+use crate::kubernetes::member_record::member_name;
 use crate::output::{self, Table, note};
 
 pub(super) async fn issue(context: &Context, options: IssueNode) -> Result<u8> {
@@ -59,6 +62,10 @@ pub(super) async fn add(context: &Context, options: AddNode) -> Result<u8> {
     }
     if let Platform::Kubernetes(cluster) = &platform {
         check_cluster(&admin, cluster, &membership).await?;
+    }
+    let change = format!("+ a {}", if options.learner { "learner" } else { "voter" });
+    if !platform.proposal(change, None).is_approved(options.consent)? {
+        return Ok(0);
     }
 
     let (id, node) = match (options.id, &platform) {
@@ -156,13 +163,22 @@ async fn new_id(admin: &Admin, platform: &Platform, membership: &Membership, nod
     }
 }
 
-pub(super) async fn promote(context: &Context, NamedNode { id, timeout }: NamedNode) -> Result<u8> {
+pub(super) async fn promote(context: &Context, PromoteNode { node, dry_run }: PromoteNode) -> Result<u8> {
+    let NamedNode { id, timeout } = node;
     let admin = Admin::new(context)?;
-    admin.promote(id, admin.membership().await?.get(id)?, timeout.duration()).await?;
+    let membership = admin.membership().await?;
+    let node = membership.get(id)?;
+
+    let proposal = Proposal { changes: vec![format!("~ node {id} gets a vote")], ..Proposal::default() };
+    if !proposal.is_approved(Consent { dry_run, ..Consent::default() })? {
+        return Ok(0);
+    }
+    admin.promote(id, node, timeout.duration()).await?;
     print(context, &admin.membership().await?.nodes)
 }
 
-pub(super) async fn remove(context: &Context, NamedNode { id, timeout }: NamedNode) -> Result<u8> {
+pub(super) async fn remove(context: &Context, RemoveNode { node, consent }: RemoveNode) -> Result<u8> {
+    let NamedNode { id, timeout } = node;
     let places = Places::find(context, NodeDirectories::default(), timeout.duration())?;
     let admin = Admin::new(context)?;
     let membership = admin.membership().await?;
@@ -171,10 +187,19 @@ pub(super) async fn remove(context: &Context, NamedNode { id, timeout }: NamedNo
         membership.get(id)?;
     }
 
-    let platform = places.of_leaving(id, &membership).await?;
+    let platform = places.of_leaving(id, &membership, consent.dry_run).await?;
     if let Some(Platform::Kubernetes(kubernetes)) = &platform {
         kubernetes.check_removal(id, &membership)?;
     }
+    let change = format!("- node {id}");
+    let proposal = match &platform {
+        Some(platform) => platform.proposal(change, Some(format!("deletes the pod and the volume of node {id}"))),
+        None => Proposal { changes: vec![change], ..Proposal::default() },
+    };
+    if !proposal.is_approved(consent)? {
+        return Ok(0);
+    }
+
     if membership.nodes.contains_key(&id) {
         departure::remove(&admin, id, &membership).await?;
     } else {
@@ -202,6 +227,12 @@ pub(super) async fn replace(context: &Context, options: ReplaceNode) -> Result<u
     })?;
     platform.check_address(&options.address)?;
     platform.files().check_root()?;
+
+    let id = options.node.id;
+    let loss = format!("deletes the volume of node {id}");
+    if !platform.proposal(format!("~ a new node replaces node {id}"), Some(loss)).is_approved(options.consent)? {
+        return Ok(0);
+    }
 
     let replacement = match begun {
         Some(begun) => resume(begun, options.address)?,

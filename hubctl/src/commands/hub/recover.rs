@@ -51,7 +51,8 @@ pub(super) async fn run(context: &Context, options: Recover) -> Result<u8> {
 
     let path = places.home.path().join(STATE_FILE);
     if let Ok(status) = confirmed {
-        return with_quorum(context, &Membership::from(&status), &nodes, &path);
+        let leftover = (!options.consent.dry_run).then_some(path.as_path());
+        return with_quorum(context, &Membership::from(&status), &nodes, leftover);
     }
 
     let file = match backup::download(&admin, BackupRequest { stale: true }).await {
@@ -60,7 +61,8 @@ pub(super) async fn run(context: &Context, options: Recover) -> Result<u8> {
     };
     let state = Backup::decode(&file, identity::sha256).context("the state of the surviving nodes cannot be used")?;
     note(&what_may_be_lost(&state));
-    if options.dry_run {
+    let loss = "makes its nodes a hub with a new history, which the other nodes cannot join".to_owned();
+    if !platform.proposal("~ the hub is only the nodes".to_owned(), Some(loss)).is_approved(options.consent)? {
         return Ok(0);
     }
 
@@ -75,7 +77,7 @@ pub(super) async fn run(context: &Context, options: Recover) -> Result<u8> {
 
 /// Handles a hub that still has a quorum. If `nodes` are already its only members, the recovery is complete, and the
 /// state file `leftover` is deleted. Otherwise this fails, because a working hub can be moved without losing anything.
-fn with_quorum(context: &Context, membership: &Membership, nodes: &Nodes, leftover: &Path) -> Result<u8> {
+fn with_quorum(context: &Context, membership: &Membership, nodes: &Nodes, leftover: Option<&Path>) -> Result<u8> {
     if !membership.nodes.keys().eq(nodes.keys()) {
         return Err(Hint::error(
             "the hub has a quorum, so it needs no recovery",
@@ -85,11 +87,11 @@ fn with_quorum(context: &Context, membership: &Membership, nodes: &Nodes, leftov
 
     note("the nodes in this cluster are the hub already");
     // The file exists only if an earlier run was interrupted.
-    let _ = std::fs::remove_file(leftover);
+    let _ = leftover.map(std::fs::remove_file);
     members::print(context, &membership.nodes)
 }
 
-fn what_may_be_lost(Backup { metadata, state }: &Backup) -> String {
+fn what_may_be_lost(Backup { metadata, state, .. }: &Backup) -> String {
     let last = state.audit().next().map(|entry| {
         format!("\nthe last audited change that they have is {:?}, at {}", entry.action, backup::date(entry.at_ms))
     });

@@ -9,7 +9,7 @@ use hub_client::{Code, HubError, Member};
 use hub_state::backup::{Backup, Metadata, Source};
 use hub_state::{HistoryId, SHARED_CREDENTIAL};
 use mesh::CollectTree as _;
-use mesh::model::{ClusterName, Scope, SpiffeId};
+use mesh::model::{ClusterName, MeshId, Scope, SpiffeId};
 
 use super::{backup, members};
 use crate::cli::{NodeAddress, Restore};
@@ -17,20 +17,19 @@ use crate::commands::mesh::reachability::observe;
 use crate::commands::mesh::standing::{Standing, joined};
 use crate::commands::scope;
 use crate::context::Context;
-use crate::hub_nodes::admin::{Admin, Survey, api_addresses, save_addresses};
+use crate::hub_nodes::admin::{Admin, api_addresses, save_addresses};
 use crate::hub_nodes::membership::{Membership, Nodes, voters};
 use crate::hub_nodes::places::Places;
 use crate::hub_nodes::platform::{Platform, only_for_machines};
+use crate::hub_nodes::survey::Survey;
 use crate::kubernetes::home::HubInstallation;
 use crate::output::note;
+use crate::selection::Identity;
 
 pub(super) async fn run(context: &Context, options: Restore) -> Result<u8> {
     let backup = backup::read(&options.file)?;
-    let operator = context.operator()?;
-    if backup.metadata.mesh_id != operator.mesh_id {
-        let message = format!("the backup belongs to mesh {}, not to {}", backup.metadata.mesh_id, operator.mesh_id);
-        return Err(Hint::error(message, "pass the credential for the backup's hub with --operator"));
-    }
+    check_origin(&backup, &context.operator()?.mesh_id, &context.mesh()?.identity)?;
+
     let timeout = options.timeout.duration();
     let places = Places::find(context, options.directories, timeout)?;
     let mut platform = match &options.on {
@@ -43,11 +42,46 @@ pub(super) async fn run(context: &Context, options: Restore) -> Result<u8> {
     platform.files().check_root()?;
     check_stopped(context, &places, &platform).await?;
 
+    let has_data = matches!(&platform, Platform::Kubernetes(cluster) if !cluster.planned().is_empty());
+    let loss = has_data.then(|| "replaces the data in the volumes of the hub's nodes".to_owned());
+    let change = format!(
+        "~ the hub begins again from revision {} of {}",
+        backup.state.revision(),
+        backup::date(backup.metadata.created_at_ms)
+    );
+    if !platform.proposal(change, loss).is_approved(options.consent)? {
+        return Ok(0);
+    }
+
     let nodes = match options.members.is_empty() {
         true => former_nodes(&platform, &backup, options.voters).await?,
         false => named_nodes(&platform, options.members)?,
     };
     start(context, &mut platform, backup, nodes, timeout).await
+}
+
+/// Fails unless the backup is of this hub. Two hubs can have the same mesh ID, so their roots are compared too.
+fn check_origin(backup: &Backup, mesh_id: &MeshId, hub: &Identity) -> Result<()> {
+    let hint = "pass the credential for the backup's hub with --operator";
+    if backup.metadata.mesh_id != *mesh_id {
+        return Err(Hint::error(
+            format!("the backup belongs to mesh {}, not to {mesh_id}", backup.metadata.mesh_id),
+            hint,
+        ));
+    }
+
+    if backup.hub_roots.is_empty() {
+        note(&format!(
+            "warning: the backup does not record the root of its hub, so only its mesh ID was compared\nhint: check that \
+             these are your clusters: {}",
+            backup::clusters(&backup.state).join(", ")
+        ));
+    } else if !Identity::of_roots(backup.hub_roots.clone()).is_same(hub) {
+        let message =
+            format!("the backup belongs to another hub, which also has the mesh ID {mesh_id} but another root");
+        return Err(Hint::error(message, hint));
+    }
+    Ok(())
 }
 
 /// Starts a new history from the backup on stopped nodes, and tells the operator which changes to repeat.
@@ -65,7 +99,8 @@ pub(super) async fn start(
     save_addresses(&context.operator_file()?, &nodes)?;
 
     if !matches!(platform, Platform::Machines(_)) {
-        let hub = context.hub()?.with_deadline(timeout);
+        // The credential has the new addresses now.
+        let hub = context.operator()?.client()?.with_deadline(timeout);
         match hub.linearizable_status().await {
             Err(error) if error.code() == Some(Code::PermissionDenied) => note(
                 "warning: the restored hub runs, but rejects this credential; use another, or --operator <hub directory>",
@@ -94,7 +129,7 @@ pub(super) async fn start(
 
 /// Names the clusters that joined or were revoked after the backup, as far as they can be queried from here.
 async fn warn_about_clusters(context: &Context, restored: &Backup) {
-    let Ok(installation) = context.partial_installation().await else { return };
+    let Ok(installation) = context.readable_clusters().await else { return };
     let (mut clusters, mesh_id) = (installation.clusters, restored.metadata.mesh_id.as_str());
     clusters.retain(|cluster| cluster.mesh_id == mesh_id);
     let standing = Standing {
@@ -137,7 +172,7 @@ fn running_node(survey: &Survey) -> Option<String> {
 }
 
 /// The backup knows of no later revocation.
-fn warn_about_credentials(Backup { state, metadata }: &Backup) {
+fn warn_about_credentials(Backup { state, metadata, .. }: &Backup) {
     let named = state.credentials().filter(|it| !it.revoked && it.issued.expires_at_ms > metadata.created_at_ms);
     let shared = (!state.is_shared_credential_revoked()).then_some(SHARED_CREDENTIAL);
     let names: Vec<&str> = shared.into_iter().chain(named.map(|it| it.issued.name.as_str())).collect();
@@ -181,7 +216,7 @@ fn named_nodes(platform: &Platform, members: Vec<Member>) -> Result<Nodes> {
 }
 
 fn new_history(
-    Backup { metadata, state }: Backup,
+    Backup { metadata, state, .. }: Backup,
     nodes: Nodes,
     actor: &SpiffeId,
     narrowed: &BTreeMap<ClusterName, Scope>,
@@ -191,5 +226,7 @@ fn new_history(
     Ok(Backup {
         state: state.restored(HistoryId(identity::random()?), now_ms, actor.to_string(), narrowed),
         metadata: Metadata { created_at_ms: now_ms, source: Source::Restored, nodes, ..metadata },
+        // Nodes of the previous release read only the format without them.
+        hub_roots: Vec::new(),
     })
 }

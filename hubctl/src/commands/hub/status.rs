@@ -6,8 +6,9 @@ use serde_json::{Value, json};
 
 use crate::context::Context;
 use crate::failure::describe_hub_error;
-use crate::hub_nodes::admin::{Admin, Answer, Survey};
+use crate::hub_nodes::admin::Admin;
 use crate::hub_nodes::membership::{Node, even_voters, for_clients, role};
+use crate::hub_nodes::survey::{Answer, Survey};
 use crate::hub_nodes::tolerance::{LocationNames, Tolerance};
 use crate::output::{self, Table, note};
 
@@ -30,7 +31,7 @@ const COLUMNS: [(&str, &str); 12] = [
 /// Free space below which a node gets a warning. The alert `IsthmusHubDiskLow` has the same threshold.
 const LOW_DISK_BYTES: u64 = 128 << 20;
 
-/// Queries every node. Exit code 1 if one does not respond or cannot write.
+/// Queries every node. Exit code 1 if one does not respond or cannot write, or if they have two histories.
 pub(super) async fn run(context: &Context) -> Result<u8> {
     let admin = Admin::new(context)?;
     let survey = admin.survey().await.accepted()?;
@@ -57,7 +58,9 @@ pub(super) async fn run(context: &Context) -> Result<u8> {
     }
     tolerance.warn();
     rows.iter().filter_map(low_disk).for_each(|warning| note(&warning));
-    Ok(u8::from(rows.iter().any(|row| row["error"].is_string())))
+
+    let has_two_histories = context.histories().counting(context.chosen_history()).is_err();
+    Ok(u8::from(has_two_histories || rows.iter().any(|row| row["error"].is_string())))
 }
 
 fn low_disk(row: &Value) -> Option<String> {

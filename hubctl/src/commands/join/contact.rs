@@ -15,7 +15,7 @@ use kube::Client;
 use mesh::CollectTree as _;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::installation::{NamedContext, recorded};
+use crate::installation::NamedContext;
 use crate::kubernetes::agent_secrets::{self, ACCEPTED};
 use crate::kubernetes::client::{connect_without_login, explain};
 use crate::kubernetes::pod_admin;
@@ -39,6 +39,8 @@ pub(super) struct Joined<'a> {
     pub(super) arrival: Arrival,
     /// The trust bundles of all members, if the operator can read them.
     pub(super) bundles: Option<BTreeMap<String, SignedBundle>>,
+    /// The contexts of the mesh's clusters that were joined from this machine.
+    pub(super) peers: Vec<NamedContext>,
 }
 
 impl Joined<'_> {
@@ -117,11 +119,11 @@ impl Joined<'_> {
         let Some(own) = pod_admin::ask_agents(self.client, &GetMesh).await.into_iter().flatten().next() else {
             return Vec::new();
         };
-        let Ok(hub_roots) = agent_secrets::hub_roots(self.client).await else { return Vec::new() };
+        let Ok(own_mesh) = agent_secrets::mesh(self.client).await else { return Vec::new() };
 
         let ask = async |NamedContext { context, .. }| {
             let client = connect_without_login(&context).await.ok()?;
-            agent_secrets::hub_roots(&client).await.ok().filter(|roots| !roots.is_disjoint(&hub_roots))?;
+            agent_secrets::mesh(&client).await.ok().filter(|mesh| mesh.is_same(&own_mesh))?;
 
             let mesh = pod_admin::ask_agents(&client, &GetMesh).await.into_iter().flatten().next();
             let cluster = mesh.filter(|it| it.mesh_id == own.mesh_id && it.cluster != own.cluster)?.cluster;
@@ -130,8 +132,7 @@ impl Joined<'_> {
             Some(Peer { cluster, context, imports, revoked: revoked(&client).await })
         };
 
-        let recorded = recorded::clusters().unwrap_or_default();
-        let others = recorded.into_iter().filter(|it| it.cluster.as_deref() != Some(self.cluster));
+        let others = self.peers.iter().filter(|it| it.cluster.as_deref() != Some(self.cluster)).cloned();
         join_all(others.map(|it| timeout(PEER_TIMEOUT, ask(it)))).await.into_iter().flatten().flatten().collect()
     }
 }

@@ -1,4 +1,4 @@
-//! `join-cluster --from-backup`: whether a backup fits the command, and the options that it supplies.
+//! `join-cluster --from-backup`: whether a backup fits the command, and the values that it supplies.
 
 use std::path::Path;
 use std::time::SystemTime;
@@ -9,11 +9,13 @@ use identity::TrustBundle;
 use mesh::model::TrustDomain;
 
 use super::own_hub;
-use crate::cli::{GatewayOptions, JoinCluster};
+use crate::cli::JoinCluster;
 use crate::context::Context;
 use crate::kubernetes::backup::Backup;
-use crate::kubernetes::manifests::{Gateways, Member, ServiceType};
+use crate::kubernetes::manifests::{Gateways, Member};
+use crate::kubernetes::values::Patch;
 use crate::output::note;
+use crate::selection::Identity;
 
 /// Reads a backup, and rejects it unless the cluster can join with it.
 pub(super) async fn read(context: &Context, path: &Path, options: &JoinCluster) -> Result<Backup> {
@@ -25,7 +27,8 @@ pub(super) async fn read(context: &Context, path: &Path, options: &JoinCluster) 
 
     check_options(&backup, options, SystemTime::now()).with_context(unusable)?;
     if !options.install.skip_preflight {
-        let bundles = own_hub::bundles(context, &options.ca_hash).await.unwrap_or_default();
+        let context = context.of_mesh("--ca-hash", Identity::of_roots([options.ca_hash.clone()]));
+        let bundles = own_hub::bundles(&context).await.unwrap_or_default();
         let registered = bundles.get(&options.name).map(|bundle| &bundle.trust);
         check_mesh(&backup, &options.ca_hash, registered).with_context(unusable)?;
     }
@@ -58,7 +61,7 @@ fn check_options(backup: &Backup, options: &JoinCluster, now: SystemTime) -> Res
     }
 
     // Without settings, the defaults would apply and silently turn manual acceptance off.
-    if backup.member()?.is_none() && options.install.platform.values.is_none() && !options.install.helm_values {
+    if backup.member()?.is_none() && options.install.platform.values.is_empty() && !options.install.helm_values {
         let hint = "add --helm-values and install the chart with your values, or pass the settings with --values";
         return Err(Hint::error("it has no settings, because hubctl did not install the cluster", hint));
     }
@@ -86,56 +89,27 @@ fn check_mesh(backup: &Backup, hub_root: &str, registered: Option<&TrustBundle>)
     }
 }
 
-/// Fills in the omitted gateway and DNS options from the existing installation in this cluster.
-pub(super) fn keep_gateways(installed: &Member, options: &mut JoinCluster) -> Result<()> {
-    options.no_dns |= installed.no_dns;
-    complete_gateways(&mut options.gateways, installed.gateways.clone(), true)
-}
-
-/// Fills in the options that the command line omits, and returns the saved installation.
-pub(super) fn complete(backup: &Backup, cluster_uid: &str, options: &mut JoinCluster) -> Result<Option<Member>> {
-    if options.secrets_in.is_empty() {
-        options.secrets_in.clone_from(&backup.secrets_in);
-    }
-    let Some(member) = backup.member()? else { return Ok(None) };
-
-    options.no_dns |= member.no_dns;
-    complete_gateways(&mut options.gateways, member.gateways.clone(), backup.cluster_uid == cluster_uid)?;
-    let image = options.install.image_after(&member.image);
-    if member.image != image {
-        note(&format!("the cluster ran {}, and gets {image}; --image selects another", member.image));
+/// The saved installation, to which the patches of the command apply. `None` if Helm managed the cluster.
+pub(super) fn saved_member(backup: &Backup, cluster_uid: &str, patches: &[Patch]) -> Result<Option<Member>> {
+    let Some(mut member) = backup.member()? else { return Ok(None) };
+    if backup.cluster_uid != cluster_uid {
+        leave_addresses_behind(&mut member.gateways, patches)?;
     }
     Ok(Some(member))
 }
 
-fn complete_gateways(options: &mut GatewayOptions, saved: Gateways, is_same_cluster: bool) -> Result<()> {
-    options.replicas.get_or_insert(saved.replicas);
-    options.idle_timeout_seconds = options.idle_timeout_seconds.or(saved.idle_timeout_seconds);
-    options.sidecar_lanes = options.sidecar_lanes.or(saved.sidecar_lanes);
-    if *options.outbound_only.get_or_insert(saved.outbound_only) || saved.outbound_only {
+/// The addresses of the old cluster do not lead to a new one.
+fn leave_addresses_behind(saved: &mut Gateways, patches: &[Patch]) -> Result<()> {
+    let addresses = std::mem::take(&mut saved.addresses);
+    let keys = ["/gateways/addresses", "/gateways/serviceType", "/gateways/outboundOnly"];
+    if addresses.is_empty() || saved.outbound_only || patches.iter().any(|it| keys.iter().any(|key| it.names(key))) {
         return Ok(());
     }
 
-    let keeps_addresses = options.addresses.is_empty() && options.service_type.is_none();
-    if keeps_addresses && !is_same_cluster && !saved.addresses.is_empty() {
-        return Err(Hint::error(
-            format!("--from-backup: the gateway addresses {} may lead to the old cluster", saved.addresses.join(",")),
-            "pass this cluster's addresses with --gateway-address, or pass --gateway-service-type to use those of its Services",
-        ));
-    }
-    if keeps_addresses {
-        options.addresses = saved.addresses;
-    }
-
-    if *options.service_type.get_or_insert(saved.service_type) == ServiceType::LoadBalancer {
-        options.port = options.port.or(saved.port);
-    }
-    if options.splice_with.is_empty() {
-        options.splice_with = saved.splice_with;
-    }
-    // Of two annotations with the same key, the later one applies.
-    options.annotations.splice(..0, saved.annotations);
-    Ok(())
+    Err(Hint::error(
+        format!("--from-backup: the gateway addresses {} may lead to the old cluster", addresses.join(",")),
+        "pass this cluster's addresses with --gateway-address, or pass --gateway-service-type to use those of its Services",
+    ))
 }
 
 #[cfg(test)]

@@ -7,8 +7,8 @@ use anyhow::Result;
 use kube::Client;
 use tokio::time::{Instant, sleep};
 
-use crate::installation::recorded;
-use crate::kubernetes::pod_admin;
+use crate::installation::recorded::{self, RecordedMember};
+use crate::kubernetes::{agent_secrets, pod_admin};
 use crate::output::note;
 
 /// The hub decides once the holder's lease has expired, and the other members have reported that its gateways are gone.
@@ -30,7 +30,9 @@ pub(super) async fn record(client: &Client, cluster: &str, context: &str) -> Res
             return Ok(false);
         }
     }
-    recorded::add(cluster, context)?;
+
+    let hub_roots = agent_secrets::mesh(client).await.unwrap_or_default().roots;
+    recorded::add(RecordedMember { cluster: cluster.to_owned(), context: context.to_owned(), hub_roots })?;
     Ok(true)
 }
 

@@ -1,4 +1,4 @@
-//! The order in which a member is installed. What can fail without the hub comes before the agent redeems its token.
+//! The order in which a new member is installed. What can fail without the hub comes before the agent redeems its token.
 
 use std::time::Duration;
 
@@ -8,9 +8,10 @@ use tokio::time::Instant;
 
 use crate::kubernetes::cluster_dns::{self, Forwarders};
 use crate::kubernetes::manifests::Member;
+use crate::kubernetes::member_plan::until_proxies_are_ready;
 use crate::kubernetes::object::Object;
 use crate::kubernetes::rollback::Rollback;
-use crate::kubernetes::{admission_probe, apply, changes, crds, deployed_gateways, gateway_address, wait};
+use crate::kubernetes::{admission_probe, apply, changes, crds, gateway_address, wait};
 use crate::output::note;
 
 /// How long a join waits for the cluster's DNS. A mounted ConfigMap takes up to a minute, and a reload half of one.
@@ -25,12 +26,10 @@ pub(super) struct Steps<'a> {
     pub(super) restored: Vec<Object>,
     pub(super) control_plane: Vec<Object>,
     pub(super) proxies: Vec<Object>,
-    /// Whether the cluster has no agent yet.
-    pub(super) is_new: bool,
 }
 
 impl Steps<'_> {
-    fn objects(&self) -> impl Iterator<Item = &Object> {
+    pub(super) fn objects(&self) -> impl Iterator<Item = &Object> {
         self.crds.iter().chain(&self.control_plane).chain(&self.proxies)
     }
 
@@ -48,31 +47,18 @@ impl Steps<'_> {
     pub(super) async fn run(&self, client: &Client, deadline: Instant) -> Result<()> {
         apply::apply(client, &self.crds).await?;
         crds::until_served(client, &self.crds).await?;
-        if self.is_new {
-            self.try_out(client, deadline).await?;
-        }
+        self.try_out(client, deadline).await?;
 
         apply::apply(client, &self.restored).await?;
         apply::apply(client, &self.control_plane).await?;
-        let forwards = !self.member.no_dns && !self.dns.is_empty();
-        // The cluster's DNS takes its time to load it, so the other steps run meanwhile.
-        let point = async || self.dns.point_at_shim(client, &crate::installation::host_names(client).await?).await;
-        let pointed = if forwards { point().await } else { Ok(()) };
+        // The cluster's DNS takes its time to load the entry, so the other steps run meanwhile.
+        let pointed = point_dns(client, self.member, self.dns).await;
 
         wait::until_ready(client, &["agent"], deadline).await?;
-        changes::execute(client, &deployed_gateways::surplus_roles(client, &self.member.settings).await?).await?;
-
-        let deadline = deadline + wait::until_safe_to_update(client, "gateway").await?;
         apply::apply(client, &self.proxies).await?;
         until_proxies_are_ready(client, self.member, deadline).await?;
 
-        let loaded = match pointed {
-            Ok(()) if forwards => self.dns.until_loaded(client, &[], deadline.min(Instant::now() + DNS_TIMEOUT)).await,
-            outcome => outcome,
-        };
-        if let Err(error) = loaded {
-            cluster_dns::warn_not_forwarded(&error);
-        }
+        until_dns_is_loaded(client, self.dns, pointed, deadline).await;
         Ok(())
     }
 
@@ -95,15 +81,26 @@ impl Steps<'_> {
     }
 }
 
-/// Waits for everything but the agent, and for the gateways' addresses.
-pub(in crate::commands) async fn until_proxies_are_ready(
-    client: &Client,
-    member: &Member,
-    deadline: Instant,
-) -> Result<()> {
-    let optional = member.optional_components();
-    let components: Vec<&str> = ["gateway", "dns"].into_iter().chain(optional.iter().map(String::as_str)).collect();
-    let deadline = wait::until_ready(client, &components, deadline).await?;
-    gateway_address::remove_surplus(client, &member.gateway_services()?, member.gateways.replicas).await?;
-    gateway_address::until_assigned(client, member.gateways.exposed(), deadline).await
+/// Lets the cluster's DNS forward to the shim, unless the operator has chosen otherwise. A failure only causes a warning.
+pub(super) async fn forward_dns(client: &Client, member: &Member, dns: &Forwarders, deadline: Instant) {
+    until_dns_is_loaded(client, dns, point_dns(client, member, dns).await, deadline).await;
+}
+
+/// Returns whether the cluster's DNS is meant to forward.
+async fn point_dns(client: &Client, member: &Member, dns: &Forwarders) -> Result<bool> {
+    let forwards = !member.no_dns && !dns.is_empty();
+    if forwards {
+        dns.point_at_shim(client, &crate::installation::host_names(client).await?).await?;
+    }
+    Ok(forwards)
+}
+
+async fn until_dns_is_loaded(client: &Client, dns: &Forwarders, pointed: Result<bool>, deadline: Instant) {
+    let loaded = match pointed {
+        Ok(true) => dns.until_loaded(client, &[], deadline.min(Instant::now() + DNS_TIMEOUT)).await,
+        outcome => outcome.map(drop),
+    };
+    if let Err(error) = loaded {
+        cluster_dns::warn_not_forwarded(&error);
+    }
 }

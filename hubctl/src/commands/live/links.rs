@@ -17,7 +17,7 @@ const SERVICES_SHOWN: usize = 3;
 
 /// Exit code 1 if a part of the mesh did not answer.
 pub(crate) async fn run(context: &Context, options: Links) -> Result<u8> {
-    let installation = context.partial_installation().await?;
+    let installation = context.installation().await?;
     let mut found = live::links(&installation, Duration::from_secs(options.window)).await;
     if let Some(cluster) = &options.cluster {
         found.links.retain(|link| link.from == *cluster || link.to == *cluster);

@@ -14,7 +14,7 @@ use crate::output::{self, note};
 
 /// Exit code 1 if a part of the mesh did not answer.
 pub(crate) async fn run(context: &Context, options: Stat) -> Result<u8> {
-    let installation = context.partial_installation().await?;
+    let installation = context.installation().await?;
     let measured = live::measure(&installation, Duration::from_secs(options.window)).await;
     let summary = summarize(measured, options.by, &options.filter);
     let mut columns = columns(options.by, &summary.rows);

@@ -26,14 +26,14 @@ pub(crate) async fn run(context: &Context, options: Top) -> Result<u8> {
     let can_redraw = is_terminal
         && std::env::var_os("TERM").is_none_or(|name| name != "dumb")
         && anstyle_query::windows::enable_ansi_colors().unwrap_or(true);
-    let (mut installation, mut discovered) = (context.partial_installation().await?, Instant::now());
+    let (mut installation, mut discovered) = (context.installation().await?, Instant::now());
     let mut code = 0;
     for update in 0..options.count.unwrap_or(if is_terminal { u64::MAX } else { 1 }) {
         if update > 0 {
             tokio::time::sleep(Duration::from_secs(options.interval)).await;
         }
         if discovered.elapsed() > REDISCOVERY {
-            (installation, discovered) = (context.partial_installation().await.unwrap_or(installation), Instant::now());
+            (installation, discovered) = (context.current_installation().await.unwrap_or(installation), Instant::now());
         }
         let measured = live::measure(&installation, Duration::from_secs(options.window)).await;
         let mut summary = summarize(measured, options.by, &options.filter);

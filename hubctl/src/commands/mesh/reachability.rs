@@ -10,7 +10,6 @@ use admin_api::gateway::{ClusterRow, GetClusters};
 use futures_util::future::join_all;
 use serde::Serialize;
 
-use crate::context::Context;
 use crate::installation::Cluster;
 
 const ADMIN_TIMEOUT: Duration = Duration::from_secs(2);
@@ -56,13 +55,7 @@ impl fmt::Display for ClusterReachability {
     }
 }
 
-/// Queries every gateway and agent; where none can be queried, only leases are known.
-pub(super) async fn observations(context: &Context) -> Observations {
-    let Ok(installation) = context.installation().await else { return Observations::new() };
-    observe(&installation.clusters).await
-}
-
-/// Observes reachability for an already known set of clusters.
+/// Queries every gateway and agent of these clusters.
 pub(in crate::commands) async fn observe(clusters: &[Cluster]) -> Observations {
     let mut observations = Observations::new();
     let (mut names, mut asked) = (Vec::new(), Vec::new());

@@ -1,37 +1,39 @@
 //! The hub's part of a revocation. A list of revocations protects only the cluster that stores it, so a revoked cluster
 //! must also stop being a member: otherwise every member that joins later would trust it.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
-use anyhow::{Result, anyhow};
+use anyhow::Result;
 use api::hub::{LeaveClusterRequest, TokenInfo};
-use futures_util::future::join_all;
 use hint::Hint;
-use hub_client::{HubClient, OperatorCredential};
+use hub_client::HubClient;
 use hub_state::TokenState;
-use identity::{files, root_hash};
-use mesh::CollectTree as _;
 use mesh::model::ClusterName;
 
-use super::members::{Members, in_time};
+use super::members::Members;
 use crate::commands::mesh::{known_members, members as member_names};
 use crate::context::Context;
 use crate::output::note;
+use crate::selection::Identity;
 
 /// How long a question to the hub may delay a revocation.
 const QUESTION_DEADLINE: Duration = Duration::from_secs(2);
 
-/// The hub of the operator's credential. A revocation works without a credential, and without the hub.
-pub(super) struct Hub<'a> {
-    credential: Result<OperatorCredential, String>,
-    members: &'a Members,
-}
+/// The hub of the clusters that store a revocation. A revocation works without a credential, and without the hub.
+pub(super) struct Hub(Context);
 
-impl<'a> Hub<'a> {
-    /// Reads the credential, and sends nothing yet.
-    pub(super) fn of(context: &Context, members: &'a Members) -> Self {
-        Self { credential: context.operator().map_err(|error| format!("{error:#}")), members }
+impl Hub {
+    /// Sends nothing yet. Clusters that were named may be the first to tell which mesh is meant.
+    pub(super) fn of(context: &Context, members: &Members) -> Self {
+        let said = Vec::from_iter(
+            members.open.iter().filter_map(|it| Some(it.processes()?.mesh())).filter(Identity::is_known),
+        );
+        let is_selected = |found: &Identity| context.mesh().is_ok_and(|mesh| mesh.identity.is_same(found));
+
+        match said.first() {
+            Some(found) if !said.iter().any(is_selected) => Self(context.of_mesh("these clusters", found.clone())),
+            _ => Self(context.clone()),
+        }
     }
 
     /// The names of the members; `None` if the hub does not answer soon.
@@ -93,24 +95,9 @@ impl<'a> Hub<'a> {
         Ok(())
     }
 
-    /// The clusters and the credential are selected separately, and two meshes can have a cluster of the same name.
     async fn client(&self) -> Result<HubClient> {
-        let credential = self.credential.as_ref().map_err(|why| anyhow!("{why}"))?;
-        let own = files::certs_from_pem(&credential.hub_roots_pem)?.iter().map(|root| root_hash(root)).collect_tree();
-
-        let read = self.members.open.iter().map(|member| in_time(Box::pin(member.store.hub_roots())));
-        let of_clusters = Vec::from_iter(join_all(read).await.into_iter().flatten());
-        if is_other_mesh(&own, &of_clusters) {
-            return Err(anyhow!("the credential is for the hub of another mesh than these clusters"));
-        }
-
-        Ok(credential.client()?)
+        self.0.hub_for_changes().await
     }
-}
-
-/// Whether no cluster trusts a root of this hub. Without an answer from any cluster, the credential decides.
-fn is_other_mesh(of_hub: &BTreeSet<String>, of_clusters: &[BTreeSet<String>]) -> bool {
-    !of_clusters.is_empty() && of_clusters.iter().all(|roots| roots.is_disjoint(of_hub))
 }
 
 async fn is_member(hub: &HubClient, cluster: &ClusterName) -> Result<bool> {
@@ -121,19 +108,4 @@ async fn unused_tokens(hub: &HubClient, cluster: &ClusterName) -> Result<Vec<Tok
     let mut tokens = hub.list_tokens().await?.tokens;
     tokens.retain(|token| token.cluster == cluster.as_str() && token.state == TokenState::Unused.as_str());
     Ok(tokens)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn one_cluster_that_trusts_the_hub_is_enough() {
-        let roots = |names: &str| BTreeSet::from_iter(names.split(' ').map(str::to_owned));
-        let is_other =
-            |clusters: &[&str]| is_other_mesh(&roots("a"), &Vec::from_iter(clusters.iter().copied().map(roots)));
-
-        assert!(is_other(&["b", "c"]));
-        assert!(!is_other(&["b", "a b"]) && !is_other(&[]));
-    }
 }

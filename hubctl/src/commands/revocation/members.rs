@@ -14,7 +14,6 @@ use super::store::Store;
 use crate::context::Context;
 use crate::installation::fleet::Fleet;
 use crate::installation::{Cluster, Installation, NamedContext};
-use crate::kubernetes::client::connect;
 
 /// How long one step may take in one cluster.
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -50,11 +49,14 @@ impl Member {
         Ok(Self { name, store: Store::Directory(data_dir.to_owned()), installation: None })
     }
 
-    async fn of_context(named: &NamedContext) -> Result<Self> {
-        let store = Store::Kubernetes(Box::new(Api::namespaced(connect(&named.context).await?, SYSTEM_NAMESPACE)));
-        let installation = Installation::of_contexts(std::slice::from_ref(named)).await?;
-        let name = installation.clusters.first().context("it has no cluster")?.name.clone();
-        Ok(Self { name, store, installation: Some(installation) })
+    /// `None` if the context is in another mesh.
+    async fn of_context(context: &Context, named: &NamedContext) -> Result<Option<Self>> {
+        let installation = context.read_context(named).await?;
+        let Some(cluster) = installation.clusters.first() else { return Ok(None) };
+
+        let client = installation.client(cluster).context("the cluster has no client")?;
+        let store = Store::Kubernetes(Box::new(Api::namespaced(client.clone(), SYSTEM_NAMESPACE)));
+        Ok(Some(Self { name: cluster.name.clone(), store, installation: Some(installation) }))
     }
 }
 
@@ -64,10 +66,10 @@ impl Members {
         let mut members = Self::default();
         if !data.is_empty() {
             members.open = data.iter().map(|directory| Member::of_directory(directory)).collect::<Result<_>>()?;
-        } else if let Some(fleet) = context.selected_fleet()? {
-            members.add_fleet(fleet, left_out).await?;
-        } else if context.installation_file.is_none() {
-            members.add_contexts(context.kubernetes_contexts()?, left_out).await;
+        } else if let Some(fleet) = context.selected_fleet()?.filter(|fleet| fleet.kind_contexts().is_none()) {
+            members.add_fleet(&fleet);
+        } else {
+            members.add_contexts(context, left_out).await?;
         }
         members.has_left_out |= members.open.iter().any(|member| member.name == left_out);
         members.open.retain(|member| member.name != left_out);
@@ -84,30 +86,27 @@ impl Members {
         Ok(())
     }
 
-    async fn add_fleet(&mut self, fleet: Fleet, left_out: &str) -> Result<()> {
-        if let Some(contexts) = fleet.kind_contexts() {
-            self.add_contexts(contexts, left_out).await;
-            return Ok(());
-        }
-        let installation = Some(Installation::of_fleet(fleet.clone()).await?);
+    fn add_fleet(&mut self, fleet: &Fleet) {
+        let installation = Some(Installation::of_processes(fleet.clone()));
         for name in fleet.clusters().into_iter().map(|cluster| cluster.name) {
             let store = Store::Directory(fleet.agent_directory(&name));
             self.open.push(Member { name, store, installation: installation.clone() });
         }
-        Ok(())
     }
 
-    async fn add_contexts(&mut self, mut contexts: Vec<NamedContext>, left_out: &str) {
+    async fn add_contexts(&mut self, context: &Context, left_out: &str) -> Result<()> {
+        let mut contexts = context.kubernetes_contexts()?;
         let is_left_out = |named: &NamedContext| named.cluster.as_deref() == Some(left_out);
         self.has_left_out = contexts.iter().any(is_left_out);
         contexts.retain(|named| !is_left_out(named));
-        let opened = join_all(contexts.iter().map(|named| in_time(Box::pin(Member::of_context(named))))).await;
+        let opened = join_all(contexts.iter().map(|named| in_time(Box::pin(Member::of_context(context, named))))).await;
         for (named, member) in contexts.into_iter().zip(opened) {
             match member {
-                Ok(member) => self.open.push(member),
+                Ok(member) => self.open.extend(member),
                 Err(why) => self.unreachable.push(Unreachable { name: named.cluster.unwrap_or(named.context), why }),
             }
         }
+        Ok(())
     }
 }
 

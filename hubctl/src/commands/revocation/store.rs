@@ -1,6 +1,5 @@
 //! Where a cluster keeps its revocations. Who may write there may revoke: no listener of the mesh takes such requests.
 
-use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result};
@@ -9,10 +8,8 @@ use identity::{files, versioned};
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::api::{Api, Patch, PatchParams};
-use mesh::CollectTree as _;
 use serde_json::json;
 
-use crate::kubernetes::agent_secrets;
 use crate::kubernetes::apply::FIELD_MANAGER;
 use crate::kubernetes::client::explain;
 use crate::kubernetes::manifests::{MANAGED_BY, PART_OF};
@@ -34,17 +31,6 @@ impl Store {
                 data.into_iter().flatten().for_each(|(name, bytes)| list.add(name, &bytes.0));
                 Ok(list)
             }
-        }
-    }
-
-    /// The hashes of the hub's roots, as the cluster's agent has stored them.
-    pub(super) async fn hub_roots(&self) -> Result<BTreeSet<String>> {
-        match self {
-            Self::Directory(data_dir) => {
-                let bundle = hub_client::MemberFile::load(data_dir)?.hub_bundle()?;
-                Ok(bundle.roots().iter().map(|root| identity::root_hash(root)).collect_tree())
-            }
-            Self::Kubernetes(secrets) => agent_secrets::hub_roots(&Api::clone(secrets).into_client()).await,
         }
     }
 

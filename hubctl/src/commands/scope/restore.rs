@@ -50,7 +50,7 @@ pub(in crate::commands) async fn lost(
     name: &ClusterName,
 ) -> Result<Option<Scope>> {
     // A token creator may read neither the hub's status nor its members, so a failed read means that no scope is known.
-    let hub = operator.client()?;
+    let hub = context.hub()?;
     if !hub.status().await.is_ok_and(|it| State::is_revision_of_restored(it.revision)) {
         return Ok(None);
     }
@@ -78,7 +78,7 @@ struct Answers {
 }
 
 async fn ask_agents(context: &Context, mesh_id: &str) -> Result<Answers> {
-    let installation = super::reachable(context).await?;
+    let installation = context.readable_clusters().await?;
     let clusters = installation.clusters.iter().filter(|it| it.mesh_id == mesh_id);
     let agents = clusters.flat_map(|cluster| cluster.agents.iter().map(move |agent| (&cluster.name, agent)));
     let asked = agents.map(async |(cluster, agent)| {

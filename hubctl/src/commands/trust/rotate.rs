@@ -20,7 +20,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(45);
 
 pub(super) async fn run(context: &Context, options: RotateCa) -> Result<u8> {
-    let store = CaStore::open(&select::one(context, &options.own)?).await?;
+    let store = CaStore::open(&select::one(context, &options.own).await?).await?;
     let before = store.status().await?;
     let request = request(&options, &before);
     if let Some(directory) = &options.ca {

@@ -1,4 +1,4 @@
-//! Finds the cluster that a `trust` command is about, from local files alone.
+//! Finds the cluster that a `trust` command is about.
 
 use std::path::PathBuf;
 
@@ -8,6 +8,8 @@ use hint::Hint;
 use crate::cli::OwnCluster;
 use crate::context::Context;
 use crate::installation::NamedContext;
+use crate::kubernetes::agent_secrets;
+use crate::kubernetes::client::connect;
 
 /// Where a cluster's agent keeps its state.
 #[derive(Debug)]
@@ -17,7 +19,7 @@ pub(super) enum Place {
 }
 
 /// The cluster that the options select, or the only cluster that there is.
-pub(super) fn one(context: &Context, own: &OwnCluster) -> Result<Place> {
+pub(super) async fn one(context: &Context, own: &OwnCluster) -> Result<Place> {
     if let Some(place) = own.data.clone().map(Place::Directory).or_else(|| own.context.clone().map(Place::Context)) {
         return Ok(place);
     }
@@ -25,7 +27,7 @@ pub(super) fn one(context: &Context, own: &OwnCluster) -> Result<Place> {
     let names = clusters.iter().map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(", ");
     clusters.retain(|(name, _)| own.cluster.as_ref().is_none_or(|wanted| wanted == name));
     match (<[_; 1]>::try_from(clusters), &own.cluster) {
-        (Ok([(_, place)]), _) => Ok(place),
+        (Ok([(name, place)]), _) => check_mesh(context, &name, &place).await.map(|()| place),
         (Err(_), Some(wanted)) => Err(Hint::error(
             format!("--cluster: there is no cluster {wanted:?}"),
             format!("available clusters: {names}"),
@@ -36,18 +38,25 @@ pub(super) fn one(context: &Context, own: &OwnCluster) -> Result<Place> {
     }
 }
 
+/// A recorded context may have been reused for a cluster of another mesh.
+async fn check_mesh(context: &Context, name: &str, place: &Place) -> Result<()> {
+    let Place::Context(recorded) = place else { return Ok(()) };
+    let found = agent_secrets::mesh(&connect(recorded).await?).await.unwrap_or_default();
+    if found.is_other(&context.mesh()?.identity) {
+        let message = format!("the context {recorded}, which was recorded for {name}, is in another mesh");
+        return Err(Hint::error(message, "select the cluster with --context"));
+    }
+    Ok(())
+}
+
 /// The clusters of the fleet, or else those that were joined from here, with their names. Fails if there are none.
 pub(super) fn all(context: &Context) -> Result<Vec<(String, Place)>> {
-    let contexts = match context.selected_fleet()? {
-        Some(fleet) if let Some(contexts) = fleet.kind_contexts() => contexts,
-        Some(fleet) => {
-            let place = |name: &str| Place::Directory(fleet.agent_directory(name));
-            return Ok(fleet.clusters().iter().map(|cluster| (cluster.name.clone(), place(&cluster.name))).collect());
-        }
-        // The file has no data directories.
-        None if context.installation_file.is_some() => Vec::new(),
-        None => context.kubernetes_contexts()?,
-    };
+    if let Some(fleet) = context.selected_fleet()?.filter(|fleet| fleet.kind_contexts().is_none()) {
+        let place = |name: &str| Place::Directory(fleet.agent_directory(name));
+        return Ok(fleet.clusters().iter().map(|cluster| (cluster.name.clone(), place(&cluster.name))).collect());
+    }
+
+    let contexts = context.kubernetes_contexts()?;
     if contexts.is_empty() {
         return Err(Hint::error("your cluster was not found", "pass --context, --data or --fleet"));
     }

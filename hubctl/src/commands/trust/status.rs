@@ -26,7 +26,7 @@ pub(super) async fn run(context: &Context, own: &OwnCluster) -> Result<u8> {
     if let OwnCluster { cluster: None, context: None, data: None } = own {
         return of_all(context).await;
     }
-    let status = CaStore::open(&select::one(context, own)?).await?.status().await?;
+    let status = CaStore::open(&select::one(context, own).await?).await?.status().await?;
     print(context, &status)?;
     Ok(u8::from(status.problem.is_some()))
 }

@@ -8,19 +8,18 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::api::ListParams;
 use kube::{Api, Client};
 
-use super::pods;
+use super::{NamedContext, pods};
 use crate::installation::forward::Forwarder;
 use crate::installation::model::Cluster;
 use crate::kubernetes::client;
 
 /// How many proxies are asked for the name of their cluster.
 const PROXIES_ASKED: usize = 3;
-/// How long each may take. Together they stay within the time that a live view waits for a cluster.
+/// How long each may take. Together they stay within the time in which a cluster must be read.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The cluster behind a context, with only the proxies of one namespace. Agents and east-west gateways are absent.
-pub(super) async fn cluster(context: &str, name: Option<&str>, namespace: &str) -> Result<(Cluster, Client)> {
-    let client = client::connect(context).await?;
+pub(super) async fn cluster(client: &Client, named: &NamedContext, namespace: &str) -> Result<Cluster> {
     let listed = Api::<Pod>::namespaced(client.clone(), namespace);
     let meshed = listed.list(&ListParams::default().labels(pods::MESHED)).await.map_err(|error| match error {
         kube::Error::Api(status) if status.code == 403 => {
@@ -30,11 +29,11 @@ pub(super) async fn cluster(context: &str, name: Option<&str>, namespace: &str) 
     })?;
     let pods = pods::Pods { system: Vec::new(), meshed: meshed.items };
     let mut cluster = pods::cluster(&pods, &Forwarder::new(client.clone()), k8s_openapi::jiff::Timestamp::now());
-    cluster.name = match name {
-        Some(name) => name.to_owned(),
-        None => name_from_proxies(&cluster).await.unwrap_or_else(|| context.to_owned()),
+    cluster.name = match &named.cluster {
+        Some(name) => name.clone(),
+        None => name_from_proxies(&cluster).await.unwrap_or_else(|| named.context.clone()),
     };
-    Ok((cluster, client))
+    Ok(cluster)
 }
 
 async fn name_from_proxies(cluster: &Cluster) -> Option<String> {

@@ -63,6 +63,7 @@ pub(super) fn cluster(pods: &Pods, forwarder: &Arc<Forwarder>, now: Timestamp) -
     Cluster {
         name: String::new(),
         mesh_id: String::new(),
+        hub_roots: [].into(),
         trust_domain: String::new(),
         agent: system("isthmus-agent").first().map_or_else(|| missing("isthmus-agent"), |pod| listener(pod, ADMIN)),
         agents: processes("agent", "isthmus-agent"),

@@ -5,17 +5,16 @@ use std::time::SystemTime;
 use anyhow::{Context as _, Result};
 use hint::Hint;
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
-use k8s_openapi::api::rbac::v1::RoleBinding;
 use kube::api::{Api, ListParams};
 use kube::{Client, ResourceExt as _};
 use mesh::CollectTree as _;
-use mesh::model::{Namespace, SYSTEM_NAMESPACE};
+use mesh::model::SYSTEM_NAMESPACE;
 
 use super::{Backup, SavedSecret, file, is_irreplaceable};
 use crate::kubernetes::agent_secrets::{self, MEMBERSHIP, member_file};
 use crate::kubernetes::client::explain;
-use crate::kubernetes::manifests::{Member, SECRET_READER};
-use crate::kubernetes::{changes, hub_plan};
+use crate::kubernetes::manifests::Member;
+use crate::kubernetes::{hub_plan, member_record};
 
 impl Backup {
     /// Takes a backup of the member cluster that `client` connects to.
@@ -37,7 +36,7 @@ impl Backup {
             mesh_id: membership.mesh_id,
             cluster_uid: hub_plan::cluster_uid(client).await?,
             record: maps.get_opt(name).await.map_err(explain)?.and_then(|map| map.data?.remove(key)),
-            secrets_in: secrets_in(client).await?,
+            secrets_in: member_record::secrets_in(client).await?,
             secrets: [].into(),
         };
 
@@ -58,12 +57,4 @@ impl From<Secret> for SavedSecret {
         let labels = secret.metadata.labels.unwrap_or_default();
         Self { kind: secret.type_, labels, data: secret.data.unwrap_or_default() }
     }
-}
-
-/// The namespaces in which the grant of `join-cluster --secrets-in` still exists.
-async fn secrets_in(client: &Client) -> Result<Vec<Namespace>> {
-    let named = ListParams::default().fields(&format!("metadata.name={SECRET_READER}"));
-    let bindings = Api::<RoleBinding>::all(client.clone()).list_metadata(&named).await.map_err(explain)?;
-    let namespaces = bindings.iter().filter(|it| changes::is_ours(*it)).filter_map(|it| it.namespace());
-    Ok(namespaces.map(Namespace::new).collect::<Result<_, _>>()?)
 }

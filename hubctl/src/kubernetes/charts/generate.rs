@@ -7,9 +7,10 @@ use serde_json::{Map, json};
 
 use super::*;
 use crate::cli::IMAGE;
-use crate::kubernetes::manifests::{JoinSecret, MANAGED_BY, all_crds, gateway_manager, tests::hub};
+use crate::kubernetes::manifests::{Hub, JoinSecret, MANAGED_BY, all_crds, gateway_manager, tests::hub};
 use crate::kubernetes::object::Object;
 use crate::kubernetes::profile::{Autoscaling, EdgeGateway};
+use crate::kubernetes::values::without_nulls;
 
 const COMMAND: &str = "ISTHMUS_WRITE_DOCS=1 cargo test --workspace --lib charts";
 
@@ -45,8 +46,8 @@ fn member_prototypes() -> Map<String, Value> {
     member.gateways.replicas = 1;
     member.revisions.insert("the-revision".parse().unwrap(), IMAGE.to_owned());
     let join = JoinSecret { hub: Vec::new(), token: String::new(), ca_hash: String::new(), trust_domain: None };
-    let grants = Grants { secrets_in: vec!["the-namespace".parse().unwrap()], join };
-    let mut objects = [member.control_plane(Some(&grants)).unwrap(), member.proxies().unwrap()].concat();
+    member.secrets_in = vec!["the-namespace".parse().unwrap()];
+    let mut objects = [member.control_plane(Some(&join)).unwrap(), member.proxies().unwrap()].concat();
     // The objects of a revision differ from the default revision's objects only in their names.
     objects.retain(|object| {
         !object.resource.kind.ends_with("WebhookConfiguration") && !object.title().ends_with(" agent-the-revision")
@@ -128,8 +129,7 @@ fn files<T: JsonSchema + Serialize>(
     values: &T,
     required: &[&str],
 ) -> Vec<(&'static str, String)> {
-    let mut defaults = json!(values);
-    remove_nulls(&mut defaults);
+    let mut defaults = without_nulls(values).unwrap();
     defaults.as_object_mut().unwrap().retain(|key, _| !required.contains(&key.as_str()));
     // The templates must see whether it is omitted.
     defaults.as_object_mut().unwrap().shift_remove("managedGateways");
@@ -162,11 +162,12 @@ fn yaml(value: &impl Serialize) -> String {
 #[test]
 fn the_generated_files_of_the_charts_are_current() {
     let about = "A member cluster of an Isthmus mesh: agent, east-west gateways and DNS shim";
-    let mut of_member = files("isthmus", about, &ClusterValues::new(plain_member(), None), &["cluster"]);
+    let mut of_member = files("isthmus", about, &ClusterValues::of(&plain_member()), &["cluster"]);
     of_member.extend([("files/objects.yaml", yaml(&member_prototypes())), ("files/crds.yaml", yaml(&crds()))]);
 
     let mut hub = Hub { mesh_id: "the-mesh".parse().unwrap(), image: IMAGE.to_owned(), ..hub(2) };
-    let mut of_hub = files("isthmus-hub", "The hub of an Isthmus mesh", &HubValues::new(&hub), &["meshId", "nodes"]);
+    let mut of_hub =
+        files("isthmus-hub", "The hub of an Isthmus mesh", &HubValues::for_helm(&hub, None), &["meshId", "nodes"]);
     let mut objects = prototypes(hub.objects().unwrap());
     hub.voters.truncate(1);
     objects.extend(prototypes(hub.objects().unwrap()));

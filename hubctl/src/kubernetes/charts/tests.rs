@@ -1,14 +1,17 @@
 //! What Helm makes of the charts is what `hubctl` applies. These tests need `helm`: `multicluster-tests/charts.sh` runs them.
 
+use std::collections::BTreeMap;
 use std::process::Command;
 
 use serde_json::{from_value, json};
 
 use super::generate::{directory, for_helm, is_in_chart, plain_member};
 use super::*;
-use crate::kubernetes::manifests::{JoinSecret, all_crds, lenient_crd, tests::hub};
+use crate::kubernetes::manifests::{Hub, JoinSecret, all_crds, lenient_crd, tests::hub};
 use crate::kubernetes::object::Object;
 use crate::kubernetes::profile;
+use crate::kubernetes::settings::HubSettings;
+use crate::kubernetes::values::without_nulls;
 use crate::manifests::SourceText;
 
 /// Text that would be something else if a template wrote it as it is.
@@ -50,7 +53,7 @@ fn normalized(mut object: Value) -> (String, Value) {
         object["metadata"]["annotations"]["helm.sh/resource-policy"] = json!("keep");
         object["metadata"]["annotations"]["argocd.argoproj.io/sync-options"] = json!("Prune=false,Delete=false");
     }
-    remove_nulls(&mut object);
+    let object = without_nulls(&object).unwrap();
     (format!("{} {} {}", object["kind"], object["metadata"]["namespace"], object["metadata"]["name"]), object)
 }
 
@@ -70,9 +73,9 @@ fn assert_same(chart: &str, values: &impl Serialize, objects: &[Object]) {
 }
 
 #[track_caller]
-fn assert_same_member(member: Member, grants: Option<Grants>) {
+fn assert_same_member(member: Member, join: Option<JoinSecret>) {
     let is_installed = |crd: &Object| !(member.beside_istio && crd.name.ends_with(".istio.io"));
-    let parts = [member.control_plane(grants.as_ref()), member.proxies(), member.profile_objects()];
+    let parts = [member.control_plane(join.as_ref()), member.proxies(), member.profile_objects()];
     let objects = parts.map(Result::unwrap).concat();
     // Without a cluster to look at, Helm spares whatever may be stored.
     for strict_crds in [Some(true), None] {
@@ -81,7 +84,8 @@ fn assert_same_member(member: Member, grants: Option<Grants>) {
             None => crd,
         };
         let crds = all_crds().into_iter().map(|crd| Object::new(&crd).unwrap()).filter(is_installed).map(variant);
-        let values = ClusterValues { strict_crds, ..ClusterValues::new(member.clone(), grants.clone()) };
+        let mut values = ClusterValues::of(&member).for_helm(&member, join.clone());
+        values.strict_crds = strict_crds;
         assert_same("isthmus", &values, &[objects.clone(), crds.collect()].concat());
     }
 }
@@ -135,19 +139,19 @@ fn the_chart_of_a_member_has_the_objects_of_hubctl() {
         cluster: "east".parse().unwrap(),
         image: "example.org/isthmus:2".to_owned(),
         gateways,
-        profile: profile::read(&[SourceText { source: "file".to_owned(), text }], &[]).unwrap().profile,
+        profile: profile::tests::read_first(&[SourceText { source: "file".to_owned(), text }], &[]).unwrap().profile,
         revisions: ["canary", "3"].map(|name| (name.parse().unwrap(), format!("isthmus:{name}"))).into(),
         settings: from_value(member_settings).unwrap(),
         ..plain_member()
     };
-    let join = JoinSecret {
+    let mut join = JoinSecret {
         hub: vec!["[fd00::1]:7444".to_owned()],
         token: "id.secret".to_owned(),
         ca_hash: "sha256:00".to_owned(),
         trust_domain: None,
     };
-    let mut grants = Grants { secrets_in: ["shop", "7"].map(|name| name.parse().unwrap()).into(), join };
-    assert_same_member(member.clone(), Some(grants.clone()));
+    member.secrets_in = ["shop", "7"].map(|name| name.parse().unwrap()).into();
+    assert_same_member(member.clone(), Some(join.clone()));
     (member.beside_istio, member.profile.cni.pods) = (true, Default::default());
     (member.settings.separate_tcp_service, member.settings.hub_proxy_secret) = (Some(true), Some("proxy".to_owned()));
     member.settings.managed_gateways_in = ["shop", "7", "shop"].map(|name| name.parse().unwrap()).into();
@@ -167,8 +171,8 @@ fn the_chart_of_a_member_has_the_objects_of_hubctl() {
     for gateway in &mut member.profile.edge_gateways[1..] {
         gateway.service_annotations.insert(injection::REGISTRATION_ANNOTATION.to_owned(), "3".to_owned());
     }
-    grants.join.trust_domain = "east.example".parse().ok();
-    assert_same_member(member.clone(), Some(grants));
+    join.trust_domain = "east.example".parse().ok();
+    assert_same_member(member.clone(), Some(join));
     member.settings.gateway_service.load_balancer_class = Some("eks.amazonaws.com/nlb".to_owned());
     member.profile.edge_gateways.iter_mut().for_each(|gateway| gateway.service_annotations.clear());
     member.gateways = Gateways { outbound_only: true, ..Gateways::default() };
@@ -192,7 +196,7 @@ fn the_chart_of_the_hub_has_the_objects_of_hubctl() {
     further.other_nodes.get_mut(&9).unwrap().location = Some("7".to_owned());
     further.voters[0].id = 4;
     for hub in [hub(1), hub(3), large, further] {
-        assert_same("isthmus-hub", &HubValues::new(&hub), &hub.objects().unwrap());
+        assert_same("isthmus-hub", &HubValues::for_helm(&hub, None), &hub.objects().unwrap());
     }
 }
 

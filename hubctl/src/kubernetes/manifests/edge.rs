@@ -218,7 +218,7 @@ mod tests {
         }
         let text =
             json!({"apiVersion": "install.istio.io/v1alpha1", "kind": "IstioOperator", "spec": spec}).to_string();
-        let request = profile::read(&[SourceText { source: "-".to_owned(), text }], &[]).unwrap();
+        let request = profile::tests::read_first(&[SourceText { source: "-".to_owned(), text }], &[]).unwrap();
 
         let ports = |gateway| service(gateway, ObjectMeta::default()).spec.unwrap().ports.unwrap();
         let describe = |it: ServicePort| json!([it.name, it.port, it.target_port]);

@@ -89,6 +89,13 @@ impl Gateways {
     /// Ends the name of a gateway's separate Service for TCP.
     pub(crate) const TCP_SUFFIX: &str = "-tcp";
 
+    /// The error for a setting that only a reachable cluster can have.
+    pub(crate) fn outbound_only_error() -> anyhow::Error {
+        let hint =
+            "omit the settings for the gateways' Services, addresses and splicing, or pass --outbound-only=false";
+        hint::Hint::error("an outbound-only cluster accepts no connections", hint)
+    }
+
     /// The name of a gateway, its pod and its Service.
     pub(crate) fn name(ordinal: u16) -> String {
         format!("{NAME}-{ordinal}")

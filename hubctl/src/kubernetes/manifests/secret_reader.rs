@@ -12,7 +12,7 @@ use crate::kubernetes::object::Object;
 pub(crate) const SECRET_READER: &str = "isthmus-secret-reader";
 
 /// In a namespace of `join-cluster --secrets-in`.
-pub(super) fn granted(namespace: &Namespace) -> Result<[Object; 2]> {
+pub(crate) fn granted(namespace: &Namespace) -> Result<[Object; 2]> {
     objects(ObjectMeta { namespace: Some(namespace.to_string()), ..cluster_metadata("agent", SECRET_READER) })
 }
 

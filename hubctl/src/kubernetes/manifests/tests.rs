@@ -57,12 +57,12 @@ fn member_with(settings: MemberSettings, cni: bool) -> Vec<Object> {
         trust_domain: None,
     };
     let secrets_in = vec!["ingress".parse().unwrap()];
-    let mut profile = profile::read(&[], &[("profile".into(), "default".into())]).unwrap().profile;
+    let mut profile = profile::tests::read_first(&[], &[("profile".into(), "default".into())]).unwrap().profile;
     profile.cni.enabled = cni;
     let (cluster, image) = ("east".parse().unwrap(), "isthmus:1".to_owned());
     let member = Member { profile, settings, ..Member::new(cluster, image) };
     let recorded: Member = serde_json::from_str(&serde_json::to_string(&member).unwrap()).unwrap();
-    let control_plane = recorded.control_plane(Some(&Grants { secrets_in, join })).unwrap();
+    let control_plane = Member { secrets_in, ..recorded.clone() }.control_plane(Some(&join)).unwrap();
     [control_plane, recorded.proxies().unwrap(), recorded.profile_objects().unwrap()].concat()
 }
 

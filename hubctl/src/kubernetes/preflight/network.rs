@@ -2,8 +2,8 @@
 
 use super::facts::Facts;
 use super::obstacle::{Obstacle, Severity};
+use crate::kubernetes::load_balancers::LoadBalancers;
 use crate::kubernetes::manifests::Member;
-use crate::kubernetes::platform::LoadBalancers;
 use crate::kubernetes::settings::MemberSettings;
 
 /// The first of these node ports, each with the name of its Service, that another Service has.

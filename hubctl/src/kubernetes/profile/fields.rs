@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 use config::typed_field;
 use hint::Hint;
 use k8s_openapi::api::core::v1::ResourceRequirements;
@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use super::overlay::merge;
 use super::{PodOptions, Quantities};
-use crate::manifests::SourceText;
+use crate::kubernetes::values::without_nulls;
 
 /// A part of a spec.
 pub(super) struct Fields {
@@ -35,20 +35,16 @@ impl Fields {
 
     /// Kubernetes' types skip fields that they do not know, so what is read is compared with what was written.
     pub(super) fn parse<T: DeserializeOwned + Serialize>(&self) -> Result<Option<T>> {
-        self.parse_with_hint("docs/install/profiles.md lists the supported fields")
-    }
+        let hint = "docs/install/profiles.md lists the supported fields";
+        // A `null` has removed what was installed at its place.
+        let typed = typed_field::deserialize::<Option<T>>(&self.path, &without_nulls(&self.value)?);
+        let typed = typed.map_err(|error| Hint::error(error.to_string(), hint))?;
 
-    fn parse_with_hint<T: DeserializeOwned + Serialize>(&self, hint: &str) -> Result<Option<T>> {
-        let typed = self.typed::<T>(hint)?;
         let read = BTreeSet::from_iter(Self { path: self.path.clone(), value: serde_json::to_value(&typed)? }.leaves());
         match self.leaves().into_iter().find(|leaf| !read.contains(leaf)) {
             Some(leaf) => Err(Hint::error(format!("{leaf}: unknown field"), hint)),
             None => Ok(typed),
         }
-    }
-
-    fn typed<T: DeserializeOwned>(&self, hint: &str) -> Result<Option<T>> {
-        typed_field::deserialize(&self.path, &self.value).map_err(|error| Hint::error(error.to_string(), hint))
     }
 
     /// The elements of a list.
@@ -107,28 +103,6 @@ impl Fields {
             labels: self.get("k8s.podLabels")?.unwrap_or_default(),
         })
     }
-}
-
-/// Reads a file of `--values`, and returns both the parsed settings and the value as it was written. `Flattened` is the
-/// struct that `T` flattens.
-pub(crate) fn read_values<T, Flattened>(file: &SourceText) -> Result<(T, Value)>
-where
-    T: DeserializeOwned + Serialize + Default,
-    Flattened: DeserializeOwned,
-{
-    let hint = "docs/install/settings.md lists the supported keys";
-    let mut value: Value =
-        serde_saphyr::from_str_with_options(&file.text, federation_crds::yaml_options()).map_err(|error| {
-            Hint::error(format!("{} is not valid YAML: {}", file.source, error.without_snippet()), hint)
-        })?;
-    for kind in value.as_object_mut().into_iter().flatten().filter_map(|(_, pods)| pods.get_mut("resources")) {
-        kind.as_object_mut().into_iter().flatten().for_each(|(_, quantities)| quote_numbers(quantities));
-    }
-    let written = Fields { path: "values".to_owned(), value };
-    // serde loses the path of an error in a flattened struct, so that struct is read by itself first.
-    let values = written.typed::<Flattened>(hint).and_then(|_| written.parse_with_hint(hint));
-    let values = values.with_context(|| format!("{} cannot be used", file.source))?;
-    Ok((values.unwrap_or_default(), written.value))
 }
 
 /// People write quantities as numbers.

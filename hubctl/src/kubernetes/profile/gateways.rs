@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1::{ServicePort, ServiceSpec};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use mesh::model::EdgeRole;
 use mesh::model::{Namespace, SYSTEM_NAMESPACE};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::fields::Fields;
 use super::{Autoscaling, EdgeGateway};
@@ -19,6 +19,13 @@ const NAME_LENGTH_MAX: usize = 47;
 const MTLS_PORT: u16 = 15008;
 /// Older profiles use it for health checks. Here it also has the metrics, which no Service may expose.
 const ADMIN_PORT: u16 = 15020;
+/// The ports that no Service may lead to.
+pub(super) const OWN_PORTS: [u16; 2] = [MTLS_PORT, ADMIN_PORT];
+/// The agent reads the Secrets beside a gateway, and these have the keys of the mesh.
+pub(super) const RESERVED_NAMESPACES: [&str; 2] = [SYSTEM_NAMESPACE, "isthmus-hub"];
+pub(super) const NAME_HINT: &str = "use up to 47 characters from a-z, 0-9 and '-'";
+/// The replicas of an autoscaled gateway, as in Istio.
+const DEFAULT_RANGE: Range = Range { min: 1, max: 5 };
 /// Serves only the health check.
 pub(crate) const STATUS_PORT: u16 = 15021;
 /// The hint for a `targetPort` without effect.
@@ -26,7 +33,7 @@ pub(super) const TARGET_PORT_HINT: &str = "port 15020 serves debug pages, so thi
      on 15021 instead; scrape metrics from the pods";
 
 /// The gateways that are enabled. What has no effect on them is added to `unused`.
-pub(super) fn read(spec: &mut Fields, unused: &mut Vec<String>) -> Result<Vec<EdgeGateway>> {
+pub(super) fn read(spec: &mut Fields, installed: &[EdgeGateway], unused: &mut Vec<String>) -> Result<Vec<EdgeGateway>> {
     let (mut gateways, mut names) = (Vec::new(), BTreeSet::new());
     for role in [EdgeRole::Ingress, EdgeRole::Egress] {
         let mut values = spec.take(&format!("values.gateways.istio-{}gateway", role.as_str()));
@@ -36,7 +43,7 @@ pub(super) fn read(spec: &mut Fields, unused: &mut Vec<String>) -> Result<Vec<Ed
             if fields.get::<bool>("enabled")? == Some(false) {
                 continue;
             }
-            let gateway = gateway(&mut fields, &defaults, unused)?;
+            let gateway = gateway(&mut fields, &defaults, installed, unused)?;
             if !names.insert((gateway.namespace.clone(), gateway.name.clone())) {
                 return Err(
                     fields.refuse("another gateway has this name and namespace", "give each gateway a unique name")
@@ -52,47 +59,76 @@ pub(super) fn read(spec: &mut Fields, unused: &mut Vec<String>) -> Result<Vec<Ed
 /// What `values.gateways` says of all gateways of a role.
 struct Defaults {
     role: EdgeRole,
-    service_type: String,
-    autoscaling: Option<(u16, u16)>,
+    service_type: Option<String>,
+    is_autoscaled: Option<bool>,
+    min_replicas: Option<u16>,
+    max_replicas: Option<u16>,
+}
+
+#[derive(Clone, Copy)]
+struct Range {
+    min: u16,
+    max: u16,
 }
 
 impl Defaults {
     fn read(values: &mut Fields, role: EdgeRole) -> Result<Self> {
-        let service_type = if role == EdgeRole::Ingress { "LoadBalancer" } else { "ClusterIP" };
-        let range = (values.get("autoscaleMin")?.unwrap_or(1), values.get("autoscaleMax")?.unwrap_or(5));
         Ok(Self {
             role,
-            service_type: values.get("type")?.unwrap_or_else(|| service_type.to_owned()),
-            autoscaling: values.get("autoscaleEnabled")?.unwrap_or(true).then_some(range),
+            min_replicas: values.get("autoscaleMin")?,
+            max_replicas: values.get("autoscaleMax")?,
+            service_type: values.get("type")?,
+            is_autoscaled: values.get("autoscaleEnabled")?,
         })
     }
 }
 
-fn gateway(fields: &mut Fields, defaults: &Defaults, unused: &mut Vec<String>) -> Result<EdgeGateway> {
+/// A setting comes from the gateway's own fields, or else from `defaults`, or else from the gateway as it is installed.
+fn gateway(
+    fields: &mut Fields,
+    defaults: &Defaults,
+    installed: &[EdgeGateway],
+    unused: &mut Vec<String>,
+) -> Result<EdgeGateway> {
     let role = defaults.role;
     let (name, namespace) = names(fields)?;
-    let mut labels =
-        BTreeMap::from([("istio".into(), format!("{}gateway", role.as_str())), ("app".into(), name.clone())]);
+    let same = || installed.iter().filter(|it| it.role == role && it.name == name);
+    let installed = same().find(|it| it.namespace == namespace).or_else(|| same().next());
+    let unless_removed =
+        |fields: &Fields, pointer: &str| installed.filter(|_| fields.value.pointer(pointer) != Some(&Value::Null));
+
+    let usual_labels = [("istio".into(), format!("{}gateway", role.as_str())), ("app".into(), name.clone())];
+    let mut labels = if installed.is_some() { BTreeMap::new() } else { usual_labels.into() };
     labels.extend(fields.get::<BTreeMap<String, String>>("label")?.unwrap_or_default());
-    let pods = fields.pod_options()?;
-    let autoscaling = autoscaling(fields, defaults, pods.replicas.is_some())?;
+
+    let scaled = unless_removed(fields, "/k8s/hpaSpec");
+    let installed_type = unless_removed(fields, "/k8s/service/type").and_then(|it| it.service.type_.clone());
+    let mut pods = fields.pod_options()?;
+    let autoscaling = autoscaling(fields, defaults, scaled, pods.replicas.is_some())?;
+    pods.replicas = pods.replicas.or(installed.and_then(|it| it.pods.replicas));
+
     let (ports, host_ports) = ports(fields.take("k8s.service.ports"), unused)?;
     let mut service: ServiceSpec = fields.get("k8s.service")?.unwrap_or_default();
+    let usual_type = if role == EdgeRole::Ingress { "LoadBalancer" } else { "ClusterIP" };
     service.ports = Some(ports);
-    service.type_.get_or_insert_with(|| defaults.service_type.clone());
+    service.type_ = service.type_.or(defaults.service_type.clone()).or(installed_type).or(Some(usual_type.to_owned()));
     unused.extend(service.selector.take().map(|_| format!("{}.k8s.service.selector", fields.path)));
+
     let service_annotations = fields.get("k8s.serviceAnnotations")?.unwrap_or_default();
     Ok(EdgeGateway { name, namespace, role, labels, pods, autoscaling, service, service_annotations, host_ports })
 }
 
+pub(super) fn is_name(text: &str) -> bool {
+    text.len() <= NAME_LENGTH_MAX && Namespace::new(text).is_ok()
+}
+
 fn names(fields: &mut Fields) -> Result<(String, Namespace)> {
     let (name, namespace) = (fields.take("name"), fields.take("namespace"));
-    let is_valid = |text: &String| text.len() <= NAME_LENGTH_MAX && Namespace::new(text.as_str()).is_ok();
-    let hint = format!("use up to {NAME_LENGTH_MAX} characters from a-z, 0-9 and '-'");
-    let name = name.parse()?.filter(is_valid).ok_or_else(|| name.refuse("the value is missing or invalid", &hint))?;
+    let valid = name.parse::<String>()?.filter(|text| is_name(text));
+    let name = valid.ok_or_else(|| name.refuse("the value is missing or invalid", NAME_HINT))?;
+
     let text = namespace.parse()?.unwrap_or_else(|| ROOT_NAMESPACE.to_owned());
-    // The agent reads the Secrets beside a gateway, and these have the keys of the mesh.
-    if [SYSTEM_NAMESPACE, "isthmus-hub"].contains(&text.as_str()) {
+    if RESERVED_NAMESPACES.contains(&text.as_str()) {
         return Err(
             namespace.refuse(format!("{text} is reserved for Isthmus"), "omit the field, or choose another value")
         );
@@ -101,16 +137,27 @@ fn names(fields: &mut Fields) -> Result<(String, Namespace)> {
 }
 
 /// A number of replicas holds unless `hpaSpec` is given too.
-fn autoscaling(fields: &mut Fields, defaults: &Defaults, has_replicas: bool) -> Result<Option<Autoscaling>> {
-    let (min, max) = (fields.get("k8s.hpaSpec.minReplicas")?, fields.get("k8s.hpaSpec.maxReplicas")?);
+fn autoscaling(
+    fields: &mut Fields,
+    defaults: &Defaults,
+    installed: Option<&EdgeGateway>,
+    has_replicas: bool,
+) -> Result<Option<Autoscaling>> {
+    let min: Option<u16> = fields.get("k8s.hpaSpec.minReplicas")?;
+    let max: Option<u16> = fields.get("k8s.hpaSpec.maxReplicas")?;
     let metrics = fields.get("k8s.hpaSpec.metrics")?;
+
     let is_given = min.is_some() || max.is_some() || metrics.is_some();
-    let range =
-        if is_given { defaults.autoscaling.or(Some((1, 5))) } else { defaults.autoscaling.filter(|_| !has_replicas) };
-    Ok(range.map(|(default_min, default_max)| {
-        let min_replicas = min.unwrap_or(default_min);
-        Autoscaling { min_replicas, max_replicas: max.unwrap_or(default_max.max(min_replicas)), metrics }
-    }))
+    let is_usual = defaults.is_autoscaled.or(installed.map(|it| it.autoscaling.is_some())).unwrap_or(true);
+    if !is_given && (has_replicas || !is_usual) {
+        return Ok(None);
+    }
+
+    let earlier = installed.and_then(|it| it.autoscaling.as_ref());
+    let range = earlier.map_or(DEFAULT_RANGE, |it| Range { min: it.min_replicas, max: it.max_replicas });
+    let min_replicas = min.or(defaults.min_replicas).unwrap_or(range.min);
+    let max_replicas = max.unwrap_or(defaults.max_replicas.unwrap_or(range.max).max(min_replicas));
+    Ok(Some(Autoscaling { min_replicas, max_replicas, metrics: metrics.or(earlier.and_then(|it| it.metrics.clone())) }))
 }
 
 fn ports(mut listed: Fields, unused: &mut Vec<String>) -> Result<(Vec<ServicePort>, BTreeMap<u16, u16>)> {

@@ -1,41 +1,107 @@
-//! The spec of an IstioOperator: a profile, the files over it, and `--set` over those.
+//! The spec of an IstioOperator: what is installed, a built-in profile over it, then the files, and then `--set`.
 
 use anyhow::Result;
 use hint::Hint;
 use mesh::model::SYSTEM_NAMESPACE;
 use serde_json::{Value, json};
 
+use super::{Profile, installed};
 use crate::manifests::SourceText;
+
+/// What the files and settings are applied to.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Base<'a> {
+    pub(crate) profile: &'a Profile,
+    /// Whether nothing is installed, so that the built-in profile `default` applies unless another is named.
+    pub(crate) is_first: bool,
+}
 
 const PROFILES: &str = "the profiles are minimal, default and demo";
 /// Lists whose elements are merged by their names. Others are replaced.
 const NAMED_LISTS: [&str; 2] = ["ingressGateways", "egressGateways"];
 
+/// The gateways that the built-in profiles have.
+const INGRESS: &str = "istio-ingressgateway";
+const EGRESS: &str = "istio-egressgateway";
+/// Other places for fields of MeshConfig, each with its place in `meshConfig`. Within a file, later ones take precedence.
+const MESH_CONFIG_ALIASES: [(&str, &str); 3] = [
+    ("values.global.network", "meshConfig.isthmus.network"),
+    ("values.meshConfig", "meshConfig"),
+    ("meshConfig", "meshConfig"),
+];
+
 /// The merged spec, without `profile`.
-pub(super) fn spec(files: &[SourceText], settings: &[(String, String)]) -> Result<Value> {
+pub(super) fn spec(base: Base<'_>, files: &[SourceText], settings: &[(String, String)]) -> Result<Value> {
     let overlays = files.iter().map(specs_of).collect::<Result<Vec<_>>>()?.concat();
     let of_files = overlays.iter().rev().find_map(|spec| spec.get("profile")).map(|name| match name {
         Value::String(name) => name.clone(),
         other => other.to_string(),
     });
     let of_flags = settings.iter().rev().find(|(path, _)| path == "profile").map(|(_, name)| name.clone());
-    let mut spec = profile(of_flags.or(of_files).as_deref().unwrap_or("default"))?;
-    for overlay in overlays {
-        merge(&mut spec, overlay);
+    let name = of_flags.or(of_files).or_else(|| base.is_first.then(|| "default".to_owned()));
+
+    let mut spec = installed::spec(base.profile);
+    put_first(&mut spec["components"]["egressGateways"], json!({"name": EGRESS, "enabled": false}));
+    for overlay in name.as_deref().map(profile).transpose()?.into_iter().chain(overlays) {
+        merge(&mut spec, with_one_mesh_config(overlay)?);
     }
+
+    // Istio's default profile has this gateway, so a setting for it adds it.
+    let unnamed = json!({"name": INGRESS});
+    let is_added = put_first(&mut spec["components"]["ingressGateways"], unnamed.clone());
     for (path, value) in settings {
-        *place(&mut spec, path.strip_prefix("spec.").unwrap_or(path))? = scalar(value);
+        *place(&mut spec, &in_mesh_config(path.strip_prefix("spec.").unwrap_or(path)))? = scalar(value);
     }
+    if let Some(gateway) = spec.pointer_mut("/components/ingressGateways/0").filter(|it| is_added && **it == unnamed) {
+        gateway["enabled"] = false.into();
+    }
+
     spec.as_object_mut().and_then(|spec| spec.shift_remove("profile"));
     Ok(spec)
+}
+
+/// Makes the gateway with this name the first of a list, as it is in the built-in profiles. Returns whether it was missing.
+fn put_first(list: &mut Value, gateway: Value) -> bool {
+    let Some(gateways) = list.as_array_mut() else { return false };
+    let position = gateways.iter().position(|it| it["name"] == gateway["name"]);
+
+    let first = position.map_or(gateway, |position| gateways.remove(position));
+    gateways.insert(0, first);
+    position.is_none()
+}
+
+/// Moves all fields of MeshConfig to `meshConfig`, so that they override the installed ones wherever they are written.
+fn with_one_mesh_config(mut overlay: Value) -> Result<Value> {
+    let mut moved = json!({});
+    for (alias, path) in MESH_CONFIG_ALIASES {
+        let (parent, key) = alias.rsplit_once('.').unwrap_or(("", alias));
+        let parent = parent.split_terminator('.').try_fold(&mut overlay, |value, key| value.get_mut(key));
+        // Templates leave an empty network, and a section without fields.
+        let value = parent.and_then(|it| it.as_object_mut()?.shift_remove(key)).filter(|it| !it.is_null() && it != "");
+        if let Some(value) = value {
+            merge(place(&mut moved, path)?, value);
+        }
+    }
+
+    merge(&mut overlay, moved);
+    Ok(overlay)
+}
+
+/// The same for the path of a setting.
+fn in_mesh_config(path: &str) -> String {
+    let moved = MESH_CONFIG_ALIASES.iter().find_map(|(alias, own)| {
+        let rest = path.strip_prefix(alias).filter(|rest| rest.is_empty() || rest.starts_with('.'))?;
+        Some(format!("{own}{rest}"))
+    });
+    moved.unwrap_or_else(|| path.to_owned())
 }
 
 /// Istio's built-in profiles, limited to the fields that apply to Isthmus.
 fn profile(name: &str) -> Result<Value> {
     let gateways = |ingress: bool, egress: bool| {
         json!({"components": {
-            "ingressGateways": [{"name": "istio-ingressgateway", "enabled": ingress}],
-            "egressGateways": [{"name": "istio-egressgateway", "enabled": egress}],
+            "ingressGateways": [{"name": INGRESS, "enabled": ingress}],
+            "egressGateways": [{"name": EGRESS, "enabled": egress}],
         }})
     };
     match name {
@@ -111,8 +177,10 @@ pub(super) fn merge(base: &mut Value, overlay: Value) {
         (Value::Object(base), Value::Object(overlay)) => {
             for (key, value) in overlay {
                 let is_named = NAMED_LISTS.contains(&key.as_str());
-                match (base.entry(key).or_insert(Value::Null), value) {
-                    (Value::Array(known), Value::Array(elements)) if is_named => merge_by_name(known, elements),
+                match (base.entry(&key).or_insert(Value::Null), value) {
+                    (Value::Array(known), Value::Array(elements)) if is_named => {
+                        merge_by_name(known, elements, if key.starts_with("in") { INGRESS } else { EGRESS });
+                    }
                     (known, value) => merge(known, value),
                 }
             }
@@ -121,10 +189,11 @@ pub(super) fn merge(base: &mut Value, overlay: Value) {
     }
 }
 
-/// An element without a name is the profile's.
-fn merge_by_name(known: &mut Vec<Value>, elements: Vec<Value>) {
-    for element in elements {
-        match known.iter_mut().find(|known| element.get("name").is_none_or(|name| known["name"] == *name)) {
+/// An element without a name is the gateway of the built-in profiles.
+fn merge_by_name(known: &mut Vec<Value>, elements: Vec<Value>, usual_name: &str) {
+    for mut element in elements {
+        element.as_object_mut().into_iter().for_each(|members| _ = members.entry("name").or_insert(usual_name.into()));
+        match known.iter_mut().find(|known| known["name"] == element["name"]) {
             Some(known) => merge(known, element),
             None => known.push(element),
         }

@@ -1,16 +1,14 @@
 //! From IstioOperator to a [`Profile`]. Every field is in effect, named as without effect, or rejected.
 
 use anyhow::Result;
-use config::analyze::codes;
-use config::mesh_config::MeshConfig;
-use federation_crds::{Manifest, nearest};
+use federation_crds::nearest;
 use hint::Hint;
 use mesh::model::{ClusterName, MeshId};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 
 use super::fields::Fields;
-use super::overlay::{self, merge};
-use super::{Cni, Profile, Quantities, gateways};
+use super::overlay::{self, Base};
+use super::{Cni, Profile, Quantities, check, gateways};
 use crate::manifests::SourceText;
 
 /// The members of the spec of an IstioOperator.
@@ -52,8 +50,6 @@ pub(crate) struct Request {
     pub(crate) mesh_id: Option<MeshId>,
     /// `values.global.imagePullSecrets`.
     pub(crate) image_pull_secrets: Option<Vec<String>>,
-    /// Whether it has `components.cni.enabled`.
-    pub(crate) names_cni: bool,
     /// Fields without effect, each with a hint.
     pub(crate) without_effect: Vec<(String, String)>,
 }
@@ -66,8 +62,8 @@ impl Request {
 }
 
 /// Reads IstioOperator files, and the paths and values of `--set`.
-pub(crate) fn read(files: &[SourceText], settings: &[(String, String)]) -> Result<Request> {
-    let mut spec = Fields { path: "spec".to_owned(), value: overlay::spec(files, settings)? };
+pub(crate) fn read(base: Base<'_>, files: &[SourceText], settings: &[(String, String)]) -> Result<Request> {
+    let mut spec = Fields { path: "spec".to_owned(), value: overlay::spec(base, files, settings)? };
     refuse_unknown(&spec.value, "spec", &SPEC_FIELDS)?;
     refuse_unknown(&spec.value["components"], "spec.components", &COMPONENTS)?;
     for component in ["base", "pilot"] {
@@ -79,14 +75,13 @@ pub(crate) fn read(files: &[SourceText], settings: &[(String, String)]) -> Resul
         }
     }
     let (mut unused, mut without_effect) = (Vec::new(), Vec::new());
-    let names_cni = !spec.value["components"]["cni"]["enabled"].is_null();
     let mut pilot = spec.take("components.pilot");
     let profile = Profile {
         mesh_config: mesh_config(&mut spec, &mut without_effect)?,
         sidecar_resources: sidecar_resources(spec.take("values.global.proxy.resources"))?,
         agent: pilot.pod_options()?,
-        edge_gateways: gateways::read(&mut spec, &mut unused)?,
-        cni: cni(&mut spec, &mut unused)?,
+        edge_gateways: gateways::read(&mut spec, &base.profile.edge_gateways, &mut unused)?,
+        cni: cni(&mut spec, base.profile.cni.enabled, &mut unused)?,
     };
     if profile.agent.replicas == Some(0) {
         return Err(pilot.take("k8s.replicaCount").refuse("a cluster needs an agent", "use 1 or more"));
@@ -95,7 +90,7 @@ pub(crate) fn read(files: &[SourceText], settings: &[(String, String)]) -> Resul
     let image_pull_secrets = spec.get("values.global.imagePullSecrets")?;
     unused.extend([pilot.leaves(), spec.leaves()].concat());
     without_effect.extend(unused.into_iter().map(with_hint));
-    Ok(Request { profile, cluster, mesh_id, image_pull_secrets, names_cni, without_effect })
+    Ok(Request { profile, cluster, mesh_id, image_pull_secrets, without_effect })
 }
 
 fn refuse_unknown(value: &Value, path: &str, known: &[&str]) -> Result<()> {
@@ -116,7 +111,7 @@ fn with_hint(path: String) -> (String, String) {
     (path, hint.map_or("docs/install/profiles.md lists the supported fields", |(_, hint)| hint).to_owned())
 }
 
-fn cni(spec: &mut Fields, unused: &mut Vec<String>) -> Result<Cni> {
+fn cni(spec: &mut Fields, is_installed: bool, unused: &mut Vec<String>) -> Result<Cni> {
     let (mut component, mut cni) = (spec.take("components.cni"), Cni::default());
     cni.enabled = component.get("enabled")?.unwrap_or_default();
     if cni.enabled {
@@ -127,12 +122,14 @@ fn cni(spec: &mut Fields, unused: &mut Vec<String>) -> Result<Cni> {
         {
             let given = spec.take(path);
             *directory = given.parse()?.unwrap_or_else(|| directory.clone());
-            // The plugin is a `#!` line with two paths below it, and kernels read 255 bytes of that.
-            let allowed = |it: char| it.is_ascii_alphanumeric() || "_./-".contains(it);
-            if !directory.starts_with('/') || !(2..=65).contains(&directory.len()) || !directory.chars().all(allowed) {
-                return Err(given.refuse("invalid directory", "use a short absolute path without spaces"));
+            if !Cni::is_directory(directory) {
+                return Err(given.refuse("invalid directory", Cni::DIRECTORY_HINT));
             }
         }
+    } else if is_installed {
+        // Its installed settings go with it.
+        spec.take("values.cni");
+        return Ok(cni);
     }
     unused.extend(component.leaves());
     Ok(cni)
@@ -144,23 +141,12 @@ fn sidecar_resources(fields: Fields) -> Result<Option<Quantities>> {
     Ok(Some(fields.quantities(&defaults)?).filter(|quantities| *quantities != defaults))
 }
 
-/// It is read as the agent will read it. What the agent would call invalid is rejected here.
 fn mesh_config(spec: &mut Fields, without_effect: &mut Vec<(String, String)>) -> Result<Map<String, Value>> {
-    let network = spec.get::<String>("values.global.network")?.filter(|name| !name.is_empty());
-    let mut merged = network.map_or_else(|| json!({}), |network| json!({"isthmus": {"network": network}}));
-    for path in ["values.meshConfig", "meshConfig"] {
-        merge(&mut merged, spec.get::<Map<String, Value>>(path)?.unwrap_or_default().into());
-    }
-    let metadata = json!({"name": "istio", "namespace": config::mesh_config::ROOT_NAMESPACE});
-    let config_map = serde_json::from_value(json!({"metadata": metadata, "data": {"mesh": merged.to_string()}}))?;
-    let mut findings = Vec::new();
-    MeshConfig::read(&[Manifest::ConfigMap(config_map)], &mut findings);
-    for finding in findings {
-        let path = finding.path.replacen("data.mesh", "spec.meshConfig", 1);
-        if finding.code != codes::WITHOUT_EFFECT {
-            return Err(Hint::error(format!("{path}: {}", finding.message), finding.hint));
-        }
-        without_effect.push((path, finding.hint));
-    }
-    Ok(serde_json::from_value(merged)?)
+    let mut fields: Map<String, Value> = spec.get("meshConfig")?.unwrap_or_default();
+    // What is left of a section whose only key was removed.
+    fields.retain(|name, section| name != "isthmus" || section.as_object().is_none_or(|keys| !keys.is_empty()));
+
+    let findings = check::mesh_config(&fields, "spec.meshConfig")?;
+    without_effect.extend(findings.into_iter().map(|finding| (finding.path, finding.hint)));
+    Ok(fields)
 }

@@ -3,12 +3,21 @@ use serde_json::json;
 use super::*;
 use crate::manifests::SourceText;
 
+/// Reads files and settings for a cluster that has no profile yet.
+pub(in crate::kubernetes) fn read_first(
+    files: &[SourceText],
+    settings: &[(String, String)],
+) -> anyhow::Result<Request> {
+    read(Base { profile: &Profile::default(), is_first: true }, files, settings)
+}
+
 /// Reads the spec of one file, and settings separated by spaces.
 fn request(spec: &str, settings: &str) -> Result<Request, String> {
     let text = format!("{{apiVersion: install.istio.io/v1alpha1, kind: IstioOperator, spec: {spec}}}");
     let settings = settings.split_whitespace().filter_map(|setting| setting.split_once('='));
     let settings: Vec<_> = settings.map(|(path, value)| (path.to_owned(), value.to_owned())).collect();
-    read(&[SourceText { source: "file".to_owned(), text }], &settings).map_err(|error| crate::failure::describe(&error))
+    read_first(&[SourceText { source: "file".to_owned(), text }], &settings)
+        .map_err(|error| crate::failure::describe(&error))
 }
 
 fn gateways(spec: &str, settings: &str) -> Vec<EdgeGateway> {
@@ -18,7 +27,8 @@ fn gateways(spec: &str, settings: &str) -> Vec<EdgeGateway> {
 #[test]
 fn the_example_of_istios_guide_is_in_force_whole() {
     let text = include_str!("../../../../multicluster-tests/acceptance/install-custom.yaml").to_owned();
-    let Request { profile, without_effect, .. } = read(&[SourceText { source: "-".to_owned(), text }], &[]).unwrap();
+    let Request { profile, without_effect, .. } =
+        read_first(&[SourceText { source: "-".to_owned(), text }], &[]).unwrap();
     assert_eq!(without_effect, []);
     assert_eq!(json!(profile.mesh_config), json!({"accessLogFile": "/dev/stdout"}));
     let resources = json!({"requests": {"cpu": "100m", "memory": "128Mi"}, "limits": {"cpu": "2", "memory": "1Gi"}});
@@ -136,4 +146,60 @@ fn mistakes_are_refused_with_their_field_and_a_hint() {
         let error = request(spec, &settings).unwrap_err();
         assert!(error.contains(expected) && error.contains("\nhint: "), "{spec} {settings}: {error}");
     }
+}
+
+/// Applies settings, separated by spaces, to what earlier ones have installed.
+fn over(installed: &Profile, settings: &str) -> Profile {
+    let settings = settings.split_whitespace().filter_map(|setting| setting.split_once('='));
+    let settings = Vec::from_iter(settings.map(|(path, value)| (path.to_owned(), value.to_owned())));
+
+    let request = read(Base { profile: installed, is_first: false }, &[], &settings).unwrap();
+    assert_eq!(request.without_effect, []);
+    request.profile
+}
+
+const EVERYTHING: &str = "{profile: demo, meshConfig: {outboundTrafficPolicy: {mode: REGISTRY_ONLY}}, \
+    values: {global: {network: flat, proxy: {resources: {limits: {memory: null}}}}, cni: {cniBinDir: /opt/bin}}, \
+    components: {cni: {enabled: true, k8s: {podLabels: {a: b}}}, pilot: {k8s: {replicaCount: 3, resources: {limits: {cpu: 2}}}}, \
+    ingressGateways: [{name: inner, namespace: shop, label: {a: b}, k8s: {hpaSpec: {maxReplicas: 9}, serviceAnnotations: {a: b}, \
+    service: {type: NodePort, externalTrafficPolicy: Local, ports: [{port: 443, targetPort: 8443, hostPort: 443}]}}}]}}";
+
+#[test]
+fn what_is_omitted_stays_as_installed() {
+    for spec in ["{}", "{profile: minimal}", EVERYTHING] {
+        let mut installed = request(spec, "").unwrap().profile;
+        assert_eq!(over(&installed, ""), installed, "{spec}");
+
+        let changed = over(&installed, "values.meshConfig.accessLogFile=/dev/stdout");
+        installed.mesh_config.insert("accessLogFile".to_owned(), json!("/dev/stdout"));
+        assert_eq!(changed, installed, "{spec}");
+    }
+}
+
+#[test]
+fn every_way_to_set_a_field_overrides_the_installed_value() {
+    let installed = request("{}", "values.global.network=a").unwrap().profile;
+    for settings in [
+        "values.global.network=b",
+        "values.gateways.istio-ingressgateway.type=ClusterIP",
+        "values.gateways.istio-ingressgateway.autoscaleEnabled=false",
+        "values.gateways.istio-ingressgateway.autoscaleMin=7",
+        "components.ingressGateways[0].k8s.replicaCount=3",
+        "components.ingressGateways[0].enabled=false",
+        "components.egressGateways[0].enabled=true",
+        "profile=minimal",
+    ] {
+        let expected = request("{}", &format!("values.global.network=a {settings}")).unwrap().profile;
+        assert_eq!(over(&installed, settings), expected, "{settings}");
+    }
+}
+
+#[test]
+fn null_removes_an_installed_field_and_a_setting_adds_the_gateway_that_it_names() {
+    let installed =
+        request("{profile: minimal}", "meshConfig.isthmus.network=a components.cni.enabled=true").unwrap().profile;
+    assert_eq!(over(&installed, "meshConfig.isthmus.network=null components.cni.enabled=false"), Profile::default());
+
+    let node_ports = "components.ingressGateways[0].k8s.service.type=NodePort";
+    assert_eq!(over(&Profile::default(), node_ports), request("{}", node_ports).unwrap().profile);
 }

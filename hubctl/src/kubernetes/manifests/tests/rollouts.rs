@@ -36,7 +36,7 @@ fn on_eks_new_gateways_and_hub_nodes_wait_for_their_load_balancers() {
 #[test]
 fn on_eks_auto_mode_an_ingress_gateway_waits_without_any_annotation() {
     let defaults = detect("v1.33.0-eks-1", &["eks.amazonaws.com"], "aws").defaults();
-    let profile = profile::read(&[], &[("profile".into(), "default".into())]).unwrap().profile;
+    let profile = profile::tests::read_first(&[], &[("profile".into(), "default".into())]).unwrap().profile;
     let mut member = Member { defaults, profile, ..Member::new("east".parse().unwrap(), "isthmus:1".to_owned()) };
     member.gateways.service_type = ServiceType::LoadBalancer;
 
@@ -47,7 +47,7 @@ fn on_eks_auto_mode_an_ingress_gateway_waits_without_any_annotation() {
 #[test]
 fn an_ingress_gateway_overlaps_with_its_replacement_for_the_registration_time() {
     let objects = |seconds: &str| {
-        let mut profile = profile::read(&[], &[("profile".into(), "default".into())]).unwrap().profile;
+        let mut profile = profile::tests::read_first(&[], &[("profile".into(), "default".into())]).unwrap().profile;
         let annotations = &mut profile.edge_gateways[0].service_annotations;
         annotations.insert(injection::REGISTRATION_ANNOTATION.to_owned(), seconds.to_owned());
         Member { profile, ..Member::new("east".parse().unwrap(), "isthmus:1".to_owned()) }.profile_objects()
