@@ -90,10 +90,8 @@ fn of_hub(context: &Context) -> Option<String> {
 }
 
 fn of_context(context: &Context, name: &str) -> String {
-    let has_context = |mesh: &&Mesh| {
-        mesh.hub_contexts.iter().chain(mesh.recorded_contexts().iter().map(|it| &it.context)).any(|it| it == name)
-    };
-    match context.known_meshes().iter().find(has_context).and_then(|mesh| mesh.identity.mesh_id.as_ref()) {
+    let mesh = context.known_meshes().iter().find(|mesh| mesh.has_context(name));
+    match mesh.and_then(|mesh| mesh.identity.mesh_id.as_ref()) {
         Some(mesh_id) => format!("mesh {mesh_id} (context {name})"),
         None => format!("the mesh of context {name}"),
     }

@@ -189,6 +189,11 @@ impl Mesh {
         if let Clusters::Recorded(contexts) = &self.clusters { contexts } else { &[] }
     }
 
+    /// Whether the cluster of a context has nodes of its hub, or was joined to it from this machine.
+    pub(crate) fn has_context(&self, name: &str) -> bool {
+        self.hub_contexts.iter().chain(self.recorded_contexts().iter().map(|it| &it.context)).any(|it| it == name)
+    }
+
     /// Whether this stands for the recorded clusters whose root is not known.
     fn is_unattributed(&self) -> bool {
         !self.identity.is_known() && !self.recorded_contexts().is_empty()

@@ -205,7 +205,7 @@ pub(crate) struct PlatformOptions {
     /// removes a key. Later files override earlier files
     #[arg(long, value_name = "FILE")]
     pub(crate) values: Vec<std::path::PathBuf>,
-    /// Begin from the defaults instead of the installed values
+    /// Begin from the defaults instead of the installed values; `install` without --values resets only the profile
     #[arg(long)]
     pub(crate) reset_values: bool,
     /// Secret with which to pull the image, also for sidecars. It must exist in each namespace that runs the image

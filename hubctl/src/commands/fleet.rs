@@ -21,6 +21,7 @@ use hint::Hint;
 
 use crate::cli::{FleetCommand, Up};
 use crate::context::Context;
+use crate::kubernetes::home::Home;
 use crate::output::{self, Table, note};
 use crate::selection::known;
 
@@ -154,9 +155,11 @@ async fn take_down(context: &Context, directory: Option<PathBuf>) -> Result<u8> 
         Some(directory) => directory,
         None => Fleet::only()?.layout.root().to_owned(),
     };
+    let credential = known::of_directory(&directory).and_then(|mesh| mesh.credential);
     let downed = down::down(&directory, &block::registry(), down::GRACE).await?;
     if downed.clusters > 0 {
         note(&format!("{} kind clusters deleted", downed.clusters));
+        retire_hub(credential.as_deref())?;
     }
     note(&format!(
         "{} processes stopped ({} killed), {} removed",
@@ -165,6 +168,21 @@ async fn take_down(context: &Context, directory: Option<PathBuf>) -> Result<u8> 
         downed.directory.display()
     ));
     Ok(0)
+}
+
+/// Sets aside the files of a hub that the operator has installed on the deleted clusters, unless it has nodes elsewhere.
+fn retire_hub(credential: Option<&Path>) -> Result<()> {
+    let Some(home) = credential.and_then(Path::parent).map(|directory| Home::at(directory.to_owned())) else {
+        return Ok(());
+    };
+
+    if let [only] = &home.installations()?[..] {
+        note(&format!(
+            "the hub's local files are in {}; you can delete them",
+            home.retire(&only.cluster_uid)?.display()
+        ));
+    }
+    Ok(())
 }
 
 fn list(context: &Context) -> Result<u8> {

@@ -54,7 +54,7 @@ pub(super) async fn hub(context: &Context, options: InstallHub, mut patches: Vec
         None => new_installation(&client, &home, (cluster_uid, &facts), &options).await?,
     };
     let values = configure(&mut installation, earlier.as_ref(), &facts, &patches, &options)?;
-    let voters = earlier.as_ref().map_or(voter_count(&options)?.unwrap_or(1), |it| it.voters.len() as u64);
+    let voters = earlier.as_ref().map_or(new_voters(&options)?, |it| it.voters.len() as u64);
     let obstacles = preflight::of_hub(&facts, &installation, voters, earlier.is_none());
     preflight::report(&facts, obstacles, options.install.skips_preflight())?;
 
@@ -70,7 +70,7 @@ pub(super) async fn hub(context: &Context, options: InstallHub, mut patches: Vec
     if earlier.is_some() && !options.install.skips_preflight() {
         hub_restart::check(&client, &home, &installation).await?;
     }
-    let proposal = Box::pin(proposal(&client, &home, earlier.as_ref(), &installation, voters, &options)).await?;
+    let proposal = Box::pin(proposal(&client, &facts, &home, earlier.as_ref(), &installation, &options)).await?;
     let is_approved = proposal.is_approved(options.install.consent())?;
 
     let deadline = Instant::now() + Duration::from_secs(options.install.timeout);
@@ -129,6 +129,11 @@ fn default_type(facts: &Facts, options: &InstallHub) -> ServiceType {
     if has_addresses(options) { ServiceType::NodePort } else { hub_address::service_type(&facts.nodes) }
 }
 
+/// How many nodes a new hub gets.
+fn new_voters(options: &InstallHub) -> Result<u64> {
+    Ok(voter_count(options)?.unwrap_or(1))
+}
+
 fn has_addresses(options: &InstallHub) -> bool {
     !options.addresses.is_empty() && options.addresses != [AUTO]
 }
@@ -136,10 +141,10 @@ fn has_addresses(options: &InstallHub) -> bool {
 /// What the command changes. Helm shows its own changes, but the stored values change now.
 async fn proposal(
     client: &Client,
+    facts: &Facts,
     home: &Home,
     earlier: Option<&HubInstallation>,
     installation: &HubInstallation,
-    voters: u64,
     options: &InstallHub,
 ) -> Result<Proposal> {
     let mut proposal = Proposal { place: options.context.clone(), ..Proposal::default() };
@@ -154,9 +159,11 @@ async fn proposal(
             let mut changes = changes::of_applying(client, &hub_plan::objects(home, installation)?).await?;
             changes.retain(|change| change.object.name != hub_plan::RECORD.0);
             proposal.changes = changes.iter().map(ToString::to_string).collect();
-            proposal.risks.extend(risks::of_changes(changes.iter(), &hub_plan::services(client).await?));
+            let services = hub_plan::services(client).await?;
+            proposal.risks.extend(risks::of_changes(changes.iter(), &services, &facts.platform.load_balancers));
         }
         None => {
+            let voters = new_voters(options)?;
             let services =
                 voter_services(installation.service_type, &installation.effective_settings().service, voters);
             proposal.changes = vec![format!("+ the hub of mesh {} in {HUB_NAMESPACE}", installation.mesh_id)];

@@ -23,10 +23,11 @@ use crate::kubernetes::manifests::Member;
 use crate::kubernetes::member_plan::MemberPlan;
 use crate::kubernetes::member_record::{installed_member, recorded_member};
 use crate::kubernetes::preflight::Facts;
-use crate::kubernetes::profile::{self, Base, Profile, Request};
+use crate::kubernetes::profile::{self, Base, Request};
 use crate::kubernetes::values::{self, ClusterValues, Installer, Part};
 use crate::kubernetes::{changes, cluster_dns, neighbours};
 use crate::output::{self, note};
+use crate::selection::Mesh;
 
 /// What the cluster is to become.
 struct Target {
@@ -72,7 +73,7 @@ pub(super) async fn run(context: &Context, options: InstallProfile) -> Result<u8
     let mut proposal = Proposal { place: name.clone(), ..Proposal::default() };
     let mut plan = if installed.is_some() {
         let plan = Box::pin(plan(&client, &member)).await?;
-        proposal.risks = plan.risks(&client, installed.as_ref(), &member).await?;
+        proposal.risks = plan.risks(&client, &facts.platform, installed.as_ref(), &member).await?;
         plan
     } else {
         proposal.changes.push(format!(
@@ -105,6 +106,13 @@ fn context_name(context: &Context) -> Result<String> {
         let message = format!("ISTHMUS_CONTEXT does not name the current context {name}");
         return Err(Hint::error(message, "select the cluster with --context"));
     }
+
+    let selected = &context.mesh()?.identity;
+    let is_of_another = |mesh: &Mesh| mesh.has_context(&name) && mesh.identity.is_other(selected);
+    if named.is_empty() && context.known_meshes().iter().any(is_of_another) {
+        let message = format!("the current context {name} belongs to another mesh than the selected one");
+        return Err(Hint::error(message, "select the cluster with --context"));
+    }
     Ok(name)
 }
 
@@ -127,7 +135,7 @@ async fn target(
     let values = configure::Request { patches: &files.values, reset, installer }.values(&member, facts)?;
     member = values.member(&member);
 
-    let is_first = (is_new || !reset.is_empty()) && member.profile == Profile::default();
+    let is_first = (is_new || !reset.is_empty()) && !files.values.iter().any(|patch| patch.names("/edgeGateways"));
     let mut request = profile::read(Base { profile: &member.profile, is_first }, &files.operators, &options.settings)?;
     for (path, hint) in &request.without_effect {
         note(&format!("warning: {path} has no effect in Isthmus\nhint: {hint}"));

@@ -35,7 +35,7 @@ pub(super) async fn uninstall(client: &Client, revision: &Revision, options: &Un
     let agents = Vec::from_iter(agents);
     let proposal = Proposal {
         place: options.context.clone(),
-        risks: risks::of_changes(agents.iter(), &[]),
+        risks: agents.iter().map(|it| risks::deletion(&it.object)).collect(),
         ..Proposal::default()
     };
     if !proposal.is_approved(options.consent)? {

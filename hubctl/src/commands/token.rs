@@ -72,7 +72,15 @@ async fn create(context: &Context, options: CreateToken) -> Result<u8> {
         },
         false => {
             let known = context_to_join(context, &cluster);
-            join_target(kubernetes_hub(context, &operator), known.as_deref(), &cluster)
+            let mut hub = kubernetes_hub(context, &operator);
+            // A running member has its own image, which a repeated join must not replace.
+            if let Some(KubernetesHub { image: image @ Some(_) }) = &mut hub
+                && known.is_some()
+                && super::mesh::lease_is_live(Ok(context.hub()?), cluster.as_str()).await == Ok(true)
+            {
+                *image = None;
+            }
+            join_target(hub, known.as_deref(), &cluster)
         }
     };
     line.push_str(&target.arguments);

@@ -67,7 +67,7 @@ async fn proposal(client: &Client, options: &Uninstall) -> Result<Proposal> {
     }
 
     let of_profile = changes::of_pruning(client, &[]).await?;
-    risks.extend(crate::kubernetes::risks::of_changes(of_profile.iter(), &[]));
+    risks.extend(of_profile.iter().map(|it| crate::kubernetes::risks::deletion(&it.object)));
     if options.hub && has_namespace(client, HUB_NAMESPACE).await? {
         risks.push(format!("deletes the namespace {HUB_NAMESPACE}, with the data of the hub's nodes"));
     }

@@ -10,6 +10,9 @@ use anyhow::{Context as _, Result};
 use hint::Hint;
 use identity::files;
 
+/// Beside the directories of the hubs: those of hubs that are gone.
+const RETIRED: &str = "retired";
+
 pub(crate) use super::hub_installation::{Address, HubInstallation, other_nodes};
 
 pub(crate) const OPERATOR: &str = "operator.json";
@@ -122,7 +125,7 @@ impl Home {
 
     /// Sets the files aside, for they belong to a cluster that is gone. Returns where they are now.
     pub(crate) fn retire(&self, cluster_uid: &str) -> Result<PathBuf> {
-        let retired = self.0.parent().unwrap_or(&self.0).join("retired");
+        let retired = self.0.parent().unwrap_or(&self.0).join(RETIRED);
         files::create_private_dir(&retired)?;
         let name = self.0.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let target = retired.join(format!("{name}.{cluster_uid}"));
@@ -135,6 +138,11 @@ impl Home {
 pub(crate) fn all() -> Vec<Home> {
     // Without a home directory there is nothing to find.
     directory().map(|directory| subdirectories(&directory)).unwrap_or_default().into_iter().map(Home).collect()
+}
+
+/// The directories that [`Home::retire`] has set aside.
+pub(crate) fn retired() -> Vec<Home> {
+    directory().map(|it| subdirectories(&it.join(RETIRED))).unwrap_or_default().into_iter().map(Home).collect()
 }
 
 /// Returns the records of the clusters that have nodes of the hub that a credential belongs to. The list is empty

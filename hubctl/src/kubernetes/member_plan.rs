@@ -11,6 +11,7 @@ use tokio::time::Instant;
 use super::changes::{self, Action, Change};
 use super::manifests::{CNI_NAMESPACE, JoinSecret, Member, secret_reader};
 use super::object::Object;
+use super::platform::Platform;
 use super::settings::OWN_NAMESPACES;
 use super::values::{ClusterValues, without_nulls};
 use super::{apply, crds, deployed_gateways, gateway_address, member_record, risks, wait};
@@ -96,13 +97,15 @@ impl MemberPlan {
     pub(crate) async fn risks(
         &self,
         client: &Client,
+        platform: &Platform,
         installed: Option<&Member>,
         member: &Member,
     ) -> Result<Vec<String>> {
         let before = without_nulls(&installed.map(ClusterValues::of))?;
         let of_values = risks::of_values(&before, &without_nulls(&ClusterValues::of(member))?);
 
-        let of_objects = risks::of_changes(self.shown(), &gateway_address::services(client).await?);
+        let services = gateway_address::services(client).await?;
+        let of_objects = risks::of_changes(self.shown(), &services, &platform.load_balancers);
         Ok([of_values, of_objects].concat())
     }
 

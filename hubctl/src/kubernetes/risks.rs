@@ -63,13 +63,22 @@ fn add_lost_items(path: &str, items: &[Value], kept: &[Value], risks: &mut Vec<S
 /// was recorded elsewhere, or changed with `kubectl`.
 ///
 /// A new Service exposes nothing if one of the `installed` ones of its component is as open.
-pub(crate) fn of_changes<'a>(changes: impl Iterator<Item = &'a Change>, installed: &[Service]) -> Vec<String> {
+pub(crate) fn of_changes<'a>(
+    changes: impl Iterator<Item = &'a Change>,
+    installed: &[Service],
+    platform: &LoadBalancers,
+) -> Vec<String> {
     let mut risks = Vec::new();
     for change in changes {
         let name = change.object.full_name();
         match change.object.resource.kind.as_str() {
-            _ if change.action == Action::Delete => risks.push(format!("deletes the {name}")),
-            "Service" => risks.extend(widening(change, installed).map(|it| format!("exposes the {name}: it {it}"))),
+            _ if change.action == Action::Delete => risks.push(deletion(&change.object)),
+            "Service" => {
+                // The annotation of another cloud does not make a load balancer internal, but the platform may be misjudged.
+                let widening = widening(change, installed, |it| Exposure::on(it, platform))
+                    .or_else(|| widening(change, installed, Exposure::of));
+                risks.extend(widening.map(|it| format!("exposes the {name}: it {it}")));
+            }
             "ConfigMap" if change.object.name == "istio" => {
                 let [before, after] = [&change.before, &change.after].map(mesh_config);
                 add_losses("meshConfig", &before, &after, &mut risks);
@@ -78,6 +87,10 @@ pub(crate) fn of_changes<'a>(changes: impl Iterator<Item = &'a Change>, installe
         }
     }
     risks
+}
+
+pub(crate) fn deletion(object: &Object) -> String {
+    format!("deletes the {}", object.full_name())
 }
 
 /// The Services that would be more open on this platform than the `earlier` ones of the same names were elsewhere.
@@ -99,16 +112,16 @@ pub(crate) fn exposed<'a>(objects: impl IntoIterator<Item = &'a Object>) -> Vec<
     objects.into_iter().filter_map(line).collect()
 }
 
-fn widening(change: &Change, installed: &[Service]) -> Option<String> {
+fn widening(change: &Change, installed: &[Service], exposure: impl Fn(&Service) -> Exposure) -> Option<String> {
     let service = Service::deserialize(&change.after).ok()?;
-    let after = Exposure::of(&service);
+    let after = exposure(&service);
     if let Ok(before) = Service::deserialize(&change.before) {
-        return after.widening(&Exposure::of(&before));
+        return after.widening(&exposure(&before));
     }
 
     let component = |it: &Service| (it.namespace(), it.labels().get(NAME_LABEL).cloned());
     let mut siblings = installed.iter().filter(|it| component(it) == component(&service));
-    after.widening(&Exposure::NONE).filter(|_| siblings.all(|it| after.widening(&Exposure::of(it)).is_some()))
+    after.widening(&Exposure::NONE).filter(|_| siblings.all(|it| after.widening(&exposure(it)).is_some()))
 }
 
 fn mesh_config(config_map: &Value) -> Value {
@@ -161,7 +174,23 @@ mod tests {
             ("ingress", "ClusterIP", false),
         ] {
             let change = Change::new(Action::Create, Object::new(&service(component, kind)).unwrap());
-            assert_eq!(!of_changes([change].iter(), &installed).is_empty(), is_risk, "{component} {kind}");
+            let risks = of_changes([change].iter(), &installed, &LoadBalancers::Other);
+            assert_eq!(!risks.is_empty(), is_risk, "{component} {kind}");
         }
+    }
+
+    #[test]
+    fn the_annotation_of_another_cloud_keeps_no_load_balancer_internal() {
+        let with = |key: &str, value: &str| {
+            let mut service = service("gateway", "LoadBalancer");
+            service.annotations_mut().insert(key.to_owned(), value.to_owned());
+            Object::new(&service).unwrap()
+        };
+        let of_google = with("networking.gke.io/load-balancer-type", "Internal");
+        let of_azure = with("service.beta.kubernetes.io/azure-load-balancer-internal", "true");
+
+        let change = Change { before: of_google.content, ..Change::new(Action::Create, of_azure) };
+        let risks = of_changes([change].iter(), &[], &LoadBalancers::Google);
+        assert_eq!(risks, ["exposes the Service a/new: it gets a public load balancer"]);
     }
 }

@@ -8,6 +8,7 @@ use hub_client::OperatorCredential;
 use super::{Clusters, Identity, Mesh};
 use crate::installation::fleet::{self, Fleet};
 use crate::installation::{NamedContext, recorded};
+use crate::kubernetes::client;
 use crate::kubernetes::home::{self, Home};
 
 /// Reads the local files.
@@ -19,11 +20,18 @@ pub(crate) fn meshes() -> Result<Vec<Mesh>> {
     }
 
     let of_fleets = Vec::from_iter(fleets.iter().flat_map(|fleet| fleet.kind_contexts()).flatten());
+    let retired = Vec::from_iter(home::retired().iter().filter_map(of_home));
+    let contexts = client::contexts();
     for member in recorded::members()? {
-        let is_of_fleet = member.hub_roots.is_empty() && of_fleets.iter().any(|it| it.context == member.context);
-        if !is_of_fleet {
+        let identity = Identity::of_roots(member.hub_roots);
+        let is_in = |meshes: &[Mesh]| meshes.iter().any(|mesh| mesh.identity.is_same(&identity));
+
+        let is_of_fleet = !identity.is_known() && of_fleets.iter().any(|it| it.context == member.context);
+        // Clusters are often deleted without `uninstall`. What they leave must not count as a mesh.
+        let may_have_hub = is_in(&known) || (!identity.is_known() && known.iter().any(|it| it.credential.is_some()));
+        let is_gone = !may_have_hub && (is_in(&retired) || !contexts.contains(&member.context));
+        if !is_of_fleet && !is_gone {
             let named = NamedContext { context: member.context, cluster: Some(member.cluster) };
-            let identity = Identity::of_roots(member.hub_roots);
             add(&mut known, Mesh { identity, clusters: Clusters::Recorded(vec![named]), ..Mesh::default() });
         }
     }

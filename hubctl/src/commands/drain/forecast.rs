@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use super::callers::{Caller, is_infrastructure};
 use super::policies::{DeniedCallers, PolicyChanges, lacking_in};
+use crate::kubernetes::manifests::HUB_NAMESPACE;
 use crate::output::Table;
 
 /// The most services that a warning names.
@@ -72,6 +73,7 @@ impl Forecast {
         let policies = PolicyChanges::of(cluster, &known);
         services.iter_mut().for_each(|it| it.add_denials(&policies.denied));
         services.retain(|it| it.outcome != Outcome::Stays || !is_infrastructure(&it.service));
+        services.retain_mut(ServiceForecast::unless_hub_survives);
         services.sort_by_key(|it| it.outcome);
 
         let drained: BTreeSet<_> =
@@ -153,6 +155,19 @@ impl Forecast {
 }
 
 impl ServiceForecast {
+    /// The hub needs a majority of its nodes, and no particular one. Returns whether the row is still worth showing.
+    fn unless_hub_survives(&mut self) -> bool {
+        match self.service.split_once('/') {
+            Some((HUB_NAMESPACE, "hub")) if self.remaining_pods <= self.pods => {
+                self.outcome = Outcome::Fails;
+                self.why = "the other clusters have no majority of the hub's nodes".to_owned();
+                true
+            }
+            Some((HUB_NAMESPACE, _)) => false,
+            _ => true,
+        }
+    }
+
     /// Marks the service as failing if its calls would move to a cluster that denies them.
     fn add_denials(&mut self, denied: &[DeniedCallers]) {
         let own = Vec::from_iter(denied.iter().filter(|it| it.service == self.service).map(DeniedCallers::describe));
@@ -213,6 +228,21 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn the_hub_fails_only_without_a_majority() {
+        let failing = |pods_elsewhere: usize| {
+            let own = json!({"pods": {"east": 1}});
+            let answers = json!({
+                "east": {"services": {"isthmus-hub/hub": own, "isthmus-hub/hub-1": own}},
+                "west": {"localPods": {"isthmus-hub/hub": pods_elsewhere}},
+            });
+            Forecast::of("east", &serde_json::from_value(answers).unwrap()).failing
+        };
+
+        assert_eq!(failing(1), ["isthmus-hub/hub"]);
+        assert_eq!(failing(2), [""; 0]);
+    }
 
     #[test]
     fn a_service_fails_if_it_runs_nowhere_else_or_other_callers_have_no_alternative() {

@@ -90,7 +90,7 @@ pub(in crate::commands) async fn run(
     let proposal = match &plan {
         Some(plan) => Proposal {
             changes: plan.shown().map(ToString::to_string).collect(),
-            risks: plan.risks(client, target.installed.as_ref(), member).await?,
+            risks: plan.risks(client, &facts.platform, target.installed.as_ref(), member).await?,
             ..Proposal::default()
         },
         None => first_proposal(&target, &facts, &steps)?,

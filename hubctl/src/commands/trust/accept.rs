@@ -57,29 +57,40 @@ pub(super) async fn run(context: &Context, options: Accept) -> Result<(ClusterNa
 }
 
 /// The error does not show what is offered, because a fingerprint must come from its own cluster and not from the hub.
-fn check_offered(cluster: &ClusterName, fingerprint: &str, offered: Vec<String>) -> Result<()> {
-    if offered.is_empty() {
-        note(&format!(
-            "warning: the fingerprint was not compared, because no CA of {cluster} is known yet\nhint: if {cluster} has \
-             joined, check its name and that the hub is reachable"
-        ));
-    } else if !offered.iter().any(|it| it == fingerprint) {
-        return Err(Hint::error(
-            format!("--fingerprint: {cluster} does not offer the CA with this fingerprint, so nothing was accepted"),
-            format!(
-                "run `hubctl trust fingerprint` in {cluster} again; if it prints the same, the hub has another CA for \
-                 that name. To accept a CA before it joins, pass --force"
-            ),
-        ));
+fn check_offered(cluster: &ClusterName, fingerprint: &str, offered: Option<Vec<String>>) -> Result<()> {
+    match offered {
+        None => note(&format!(
+            "warning: the fingerprint was not compared, because the hub cannot be asked about {cluster}\nhint: check the \
+             name, and run `hubctl check` when the hub is reachable"
+        )),
+        Some(offered) if offered.is_empty() => {
+            return Err(Hint::error(
+                format!("{cluster} is not a member of the mesh, so nothing was accepted"),
+                "`hubctl clusters` lists the members; to accept a CA before it joins, pass --force",
+            ));
+        }
+        Some(offered) if !offered.iter().any(|it| it == fingerprint) => {
+            return Err(Hint::error(
+                format!(
+                    "--fingerprint: {cluster} does not offer the CA with this fingerprint, so nothing was accepted"
+                ),
+                format!(
+                    "run `hubctl trust fingerprint` in {cluster} again; if it prints the same, the hub has another CA for \
+                     that name. To accept a CA before it joins, pass --force"
+                ),
+            ));
+        }
+        Some(_) => {}
     }
     Ok(())
 }
 
-/// The fingerprints under which a cluster's CA can be accepted. Empty if neither the hub nor the own agent knows them.
-async fn offered(context: &Context, own: &Member, cluster: &ClusterName) -> Vec<String> {
+/// The fingerprints under which a cluster's CA can be accepted: none if it is no member. `None` if that is not known.
+async fn offered(context: &Context, own: &Member, cluster: &ClusterName) -> Option<Vec<String>> {
     let from_hub = async |hub: HubClient| {
-        let bundle = bundles(&hub.with_deadline(HUB_TIMEOUT)).await.ok()?.remove(cluster.as_str())?;
-        Some([bundle.endorsers(), bundle.trust.roots().iter().map(|root| root_hash(root)).collect()].concat())
+        let bundle = bundles(&hub.with_deadline(HUB_TIMEOUT)).await.ok()?.remove(cluster.as_str());
+        let roots = bundle.iter().flat_map(|it| it.trust.roots()).map(|root| root_hash(root));
+        Some(Vec::from_iter(bundle.iter().flat_map(|it| it.endorsers()).chain(roots)))
     };
 
     let as_operator = async {
@@ -92,19 +103,18 @@ async fn offered(context: &Context, own: &Member, cluster: &ClusterName) -> Vec<
         from_hub(context.hub_for_changes().await.ok()?).await
     };
     if let Some(found) = as_operator.await {
-        return found;
+        return Some(found);
     }
 
-    // The hub shows a member only the clusters with which it exchanges services.
-    match &own.place {
-        StateLocation::Directory(directory) => {
-            async { from_hub(member_client(directory).ok()?).await }.await.unwrap_or_default()
-        }
+    // The hub shows a member only the clusters with which it exchanges services, so no answer proves nothing.
+    let seen = match &own.place {
+        StateLocation::Directory(directory) => from_hub(member_client(directory).ok()?).await?,
         StateLocation::Kubernetes(client) => {
             let refused = pod_admin::ask_agents(client, &GetImports).await.into_iter().flat_map(|it| it.refused);
             refused.filter(|it| it.cluster == cluster.as_str()).flat_map(|it| it.fingerprints).collect()
         }
-    }
+    };
+    (!seen.is_empty()).then_some(seen)
 }
 
 async fn store(place: StateLocation, key: &str, digest: &str) -> Result<()> {
