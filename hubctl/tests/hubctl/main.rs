@@ -6,4 +6,6 @@ mod backup_files;
 mod command_line;
 mod contexts;
 mod kubeconfigs;
+#[cfg(fleets)]
+mod one_mesh;
 mod targets;

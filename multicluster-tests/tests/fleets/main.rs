@@ -9,6 +9,7 @@
 
 mod ca_rotation;
 mod cases;
+mod check;
 mod clients;
 mod connections;
 mod demo;
@@ -27,6 +28,7 @@ mod hub_operations;
 mod istio;
 mod listeners;
 mod observability;
+mod operator_slips;
 mod outbound_only;
 mod production;
 mod refusals;

@@ -84,9 +84,9 @@ async fn namespaces_move_from_istio_and_back_without_a_failed_request() {
     for namespace in ["front", "early"] {
         change(&scenario, "Roll back to Istio", namespace).await;
     }
-    scenario.sh("hubctl uninstall --context kind-east --hub").await;
+    scenario.sh("hubctl uninstall -y --context kind-east --hub").await;
     assert_nothing_is_left(&scenario, "east").await;
-    scenario.sh("hubctl uninstall --context kind-east --crds").await;
+    scenario.sh("hubctl uninstall -y --context kind-east --crds").await;
     assert_eq!(scenario.sh(OF_ISTIO).await, before);
     assert!(scenario.sh(&call("early")).await.contains("spiffe://cluster.local/ns/early"));
 }

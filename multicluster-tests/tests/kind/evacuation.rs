@@ -24,7 +24,7 @@ const FROM_EAST: &str = r#""cluster":"east""#;
 async fn an_evacuation_fails_no_request_and_the_cluster_serves_again_if_no_other_can() {
     let scenario = KindScenario::up(FLEET, KindOptions::default()).await;
     scenario.until(&curl("web", "reviews"), FROM_EAST).await;
-    let forecast = scenario.sh("hubctl drain east --all --dry-run").await;
+    let forecast = scenario.sh("if hubctl drain east --all --dry-run; then exit 1; fi").await;
     println!("{forecast}");
     let rows = forecast.lines().filter(|line| line.starts_with("default/"));
     let outcomes = Vec::from_iter(rows.flat_map(|line| line.split_whitespace().take(2)));

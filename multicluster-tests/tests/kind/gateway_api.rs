@@ -130,7 +130,7 @@ async fn a_gateway_is_deployed_changed_and_removed() {
     operations::find_an_outage(&scenario).await;
 
     step("uninstall");
-    scenario.sh("hubctl uninstall --context kind-east --hub").await;
+    scenario.sh("hubctl uninstall -y --context kind-east --hub").await;
     scenario.until("east -n shop get pods -o 'jsonpath=[{.items[*].metadata.name}]'", "[]").await;
     assert_nothing_is_left(&scenario, "east").await;
     assert_eq!(scenario.sh("east -n shop get httproute moved -o 'jsonpath={.status.parents}'").await, "[]");

@@ -81,7 +81,7 @@ async fn the_charts_install_change_and_remove_a_mesh() {
     assert_eq!(scenario.sh(schema).await, "[object]");
 
     step("a node of the hub is replaced");
-    scenario.sh("hubctl hub replace 2").await;
+    scenario.sh("hubctl hub replace 2 -y").await;
     let outdated = "helm --kube-context kind-east upgrade hub $charts/isthmus-hub -n isthmus-hub -f hub.yaml";
     let refused = scenario.try_sh(&typed(outdated)).await.expect_err("it would bring the old id back");
     assert!(refused.contains("they are not those that run"), "{refused}");

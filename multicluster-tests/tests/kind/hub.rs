@@ -76,7 +76,7 @@ async fn restore(scenario: &KindScenario) {
 
 /// Runs `hubctl hub <command>`, which must leave only voters, and returns their ids.
 async fn nodes(scenario: &KindScenario, command: &str) -> Vec<u64> {
-    let printed = scenario.sh(&format!("hubctl hub {command} -o json")).await;
+    let printed = scenario.sh(&format!("hubctl hub {command} -y -o json")).await;
     let members: Vec<Value> = serde_json::from_str(&printed).expect("a list of members");
     assert!(members.iter().all(|member| member["role"] == "voter"), "{printed}");
     members.iter().filter_map(|member| member["node"].as_u64()).collect()

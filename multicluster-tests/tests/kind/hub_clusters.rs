@@ -80,7 +80,7 @@ async fn the_hub_survives_the_loss_of_the_cluster_with_its_leader() {
     step("the root is rotated, and a node is replaced");
     scenario.sh("hubctl token revoke $(hubctl token list | awk '/acknowledged/ { print $1 }')").await;
     assert_says(&hubctl(&scenario, "hub rotate-root").await, "install hub --context kind-west");
-    assert_says(&hubctl(&scenario, "hub replace 3").await, TOLERANT);
+    assert_says(&hubctl(&scenario, "hub replace 3 -y").await, TOLERANT);
     assert_none_failed("while the hub lost a cluster", running).await;
 }
 
@@ -90,7 +90,7 @@ async fn the_hub_moves_to_another_cluster_without_an_interruption() {
     let running = load(&scenario, REVIEWS, RATE).await;
 
     hubctl(&scenario, "hub add --on kind-west").await;
-    let removed = hubctl(&scenario, "hub remove 1").await;
+    let removed = hubctl(&scenario, "hub remove 1 -y").await;
     assert!(!removed.contains("only the address"), "{removed}");
     assert_eq!(layout(&scenario).await, ["2 leader kind-west"]);
     assert!(!scenario.sh("kubectl --context kind-north get namespaces").await.contains("isthmus-hub"));
@@ -116,7 +116,8 @@ async fn a_learner_becomes_the_hub_and_the_old_node_stops_when_it_returns() {
     step("north stops");
     scenario.sh(&format!("docker kill {NORTH}")).await;
     assert_says(&refusal(&scenario, "hub recover --on kind-east").await, "the hub has no node in kind-east");
-    assert_says(&hubctl(&scenario, "hub recover --on kind-west").await, "later changes are lost");
+    assert_says(&refusal(&scenario, "hub recover --on kind-west").await, "pass -y");
+    assert_says(&hubctl(&scenario, "hub recover --on kind-west -y").await, "later changes are lost");
     assert_says(&hubctl(&scenario, "hub recover --on kind-west").await, "the hub already");
     assert_says(&hubctl(&scenario, "token list").await, "acknowledged");
     export(&scenario, "after-recovery").await;

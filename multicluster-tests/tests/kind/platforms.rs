@@ -40,7 +40,9 @@ async fn isthmus_fits_itself_to_the_platform_and_leaves_it_as_it_was() {
     step("uninstall");
     let exports = scenario.sh("west get serviceexports; east get serviceimports").await;
     assert!(exports.contains("READY") && exports.contains("CLUSTERS") && exports.contains("west"), "{exports}");
-    scenario.sh("hubctl uninstall --context kind-west; hubctl uninstall --context kind-east --hub").await;
+    scenario
+        .sh("hubctl uninstall --force --context kind-west; hubctl uninstall --force --context kind-east --hub")
+        .await;
     let ready = r#"west get serviceexport reviews -o 'jsonpath={.status.conditions[?(@.type=="Ready")].status}'"#;
     assert_eq!(scenario.sh(ready).await, "False");
     assert_eq!(scenario.sh(STUB_DOMAINS).await, r#"{"corp.example":["192.0.2.1"]}"#);

@@ -8,7 +8,7 @@ use crate::support::{FROM_WEST, NO_DESTINATION, SMALL, UNRESOLVED, curl, in_home
 /// A script that makes changes in west, which a backup must keep.
 const CHANGES: &str = r#"
 west create namespace shop
-sh -c "$(hubctl token create --cluster west) --gateways 1 --secrets-in shop"
+sh -c "$(hubctl token create --cluster west) --gateways 1 --secrets-in shop -y"
 hubctl install -y --context kind-west --set profile=default --set meshConfig.accessLogFile=/dev/stdout
 hubctl trust revoke spiffe://east.demo/ns/default/sa/stolen
 "#;
@@ -56,7 +56,10 @@ async fn a_lost_cluster_returns_with_its_backup_or_with_a_ca_that_the_others_acc
     scenario.until("hubctl check --production | tr -s ' ' || true", "ok production: acceptance of west manual").await;
 
     step("with its Secrets");
-    scenario.sh("hubctl uninstall --context kind-west").await;
+    scenario.assert_fails("hubctl uninstall -y --context kind-west", &["uninstalling would delete its CA"]).await;
+    scenario.assert_fails("hubctl uninstall -y --context kind-east --hub", &["still has other members: west"]).await;
+    assert_eq!(scenario.sh(STATE).await, state);
+    scenario.sh("hubctl uninstall --force --context kind-west").await;
     assert!(!in_home(&scenario, restore_secrets).await.contains("trust accept"));
     scenario.sh("west rollout restart deployment/reviews; west rollout status deployment/reviews").await;
     scenario.until(&call, FROM_WEST).await;

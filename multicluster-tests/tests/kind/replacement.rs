@@ -24,6 +24,8 @@ kubectl --context kind-green create namespace isthmus-system
 west -n isthmus-system get secret ca -o yaml | kubectl --context kind-green create -f -
 sh -c "$(hubctl token create --cluster west) --context kind-green --values $XDG_CONFIG_HOME/production.yaml"
 "#;
+const POLICY: &str = "---\n{apiVersion: security.istio.io/v1, kind: AuthorizationPolicy, metadata: {name: no-posts},
+  spec: {action: DENY, rules: [{to: [{operation: {methods: [POST], ports: ['9080']}}]}]}}";
 const FROM_GREEN: &str = r#""cluster":"green""#;
 
 #[tokio::test]
@@ -41,7 +43,7 @@ async fn a_live_cluster_is_replaced_without_a_failed_request() {
     assert!(error.contains("hubctl trust accept east --context kind-green"), "{error}");
     scenario.until("hubctl verify-install --context kind-green", "no calls cross to or from east").await;
     scenario.assert_fails("hubctl cluster handover west", &["`hubctl trust accept` for east"]).await;
-    scenario.sh("hubctl uninstall --context kind-green").await;
+    scenario.sh("hubctl uninstall -y --context kind-green").await;
     let running = load(&scenario, REVIEWS, RATE).await;
 
     step("the new cluster joins, and has no applications yet");
@@ -50,6 +52,13 @@ async fn a_live_cluster_is_replaced_without_a_failed_request() {
     deploy(&scenario.fleet, plan("green")).await.expect("the workloads start");
     scenario.until("hubctl check", "west: copies").await;
     assert!(scenario.sh(&call).await.contains(FROM_WEST));
+
+    step("the new cluster lacks a policy");
+    scenario.kubectl_apply("west", POLICY).await;
+    scenario.until("west get authorizationpolicy no-posts -o yaml", "Programmed").await;
+    scenario.assert_fails("hubctl cluster handover west", &["apply the same AuthorizationPolicies"]).await;
+    scenario.kubectl_apply("green", POLICY).await;
+    scenario.until("kubectl --context kind-green get authorizationpolicy no-posts -o yaml", "Programmed").await;
 
     step("the handover");
     in_home(&scenario, hand_over).await;

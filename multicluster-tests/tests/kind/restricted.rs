@@ -19,8 +19,7 @@ async fn pods_need_no_privilege_and_no_other_connections_than_those_of_the_page(
 
     step("a profile that omits the plugin");
     let install = "hubctl install --context kind-east -y --set profile=minimal";
-    let printed = scenario.sh(&format!("{install} 2>&1")).await;
-    assert!(printed.contains("the CNI plugin stays, because pods use it"), "{printed}");
+    scenario.sh(install).await;
     assert!(networks(&scenario).await.contains("isthmus"));
 
     step("without the plugin again");

@@ -58,17 +58,21 @@ pub(crate) const SMALL: &str = "{name: test, mesh: demo, hub: {nodes: 1}, cluste
   {name: east, gateways: 2, workloads: [{name: web}]},
   {name: west, gateways: 2, workloads: [{name: reviews, export: true, ports: [{name: http, port: 9080, protocol: http}]}]}]}";
 
-/// Installs a hub in east, and joins east and west with the values and commands of docs/install/production.md. The
-/// values stay in `$XDG_CONFIG_HOME/production.yaml`.
-pub(crate) async fn install_for_production(scenario: &KindScenario) {
-    const PAGE: &str = include_str!("../../../docs/install/production.md");
-    let values =
-        PAGE.split("```yaml\n").find(|it| it.starts_with("# production.yaml")).and_then(|it| it.split("```").next());
-    std::fs::write(scenario.path().join("production.yaml"), values.expect("the page has values")).expect("written");
+const PRODUCTION: &str = include_str!("../../../docs/install/production.md");
 
+/// Writes the values of docs/install/production.md to `$XDG_CONFIG_HOME/production.yaml`.
+pub(crate) fn write_production_values(scenario: &KindScenario) {
+    let block = PRODUCTION.split("```yaml\n").find(|it| it.starts_with("# production.yaml"));
+    let values = block.and_then(|it| it.split("```").next()).expect("the page has values");
+    std::fs::write(scenario.path().join("production.yaml"), values).expect("written");
+}
+
+/// Installs a hub in east, and joins east and west with the values and commands of docs/install/production.md.
+pub(crate) async fn install_for_production(scenario: &KindScenario) {
+    write_production_values(scenario);
     scenario.sh("hubctl install hub --context kind-east --mesh-id demo --voters 1").await;
     scenario.sh("cd $XDG_CONFIG_HOME; cp isthmus/kind-east/{operator,installation}.json .").await;
-    let commands = shell_blocks(PAGE, "Apply the settings")[0].replace("--context ", "--context kind-");
+    let commands = shell_blocks(PRODUCTION, "Apply the settings")[0].replace("--context ", "--context kind-");
     let printed = in_home(scenario, &commands).await;
     assert!(printed.contains("warning: west has not accepted east"), "a first join warns, and succeeds");
 
@@ -119,7 +123,7 @@ pub(crate) async fn assert_exports_go_with_their_crd(scenario: &KindScenario) {
     const KIND: &str = "serviceexports.multicluster.x-k8s.io";
     scenario.sh(&format!("west apply -f - <<END\n{}END", export("old"))).await;
     scenario.sh(&format!("west get crd {KIND} -o json >$XDG_CONFIG_HOME/crd.json")).await;
-    scenario.sh("hubctl uninstall --context kind-west --crds").await;
+    scenario.sh("hubctl uninstall -y --context kind-west --crds").await;
     let left = scenario.sh("west get crds -o name").await;
     assert!(!["istio.io", "isthmus", KIND].iter().any(|name| left.contains(name)), "{left}");
     scenario.sh("west create -f $XDG_CONFIG_HOME/crd.json").await;

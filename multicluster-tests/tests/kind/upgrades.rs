@@ -128,7 +128,7 @@ async fn a_namespace_moves_to_a_revision_and_back_without_a_failed_request() {
         west -n isthmus-system exec $pod -- curl -sS localhost:15020/debug/clients; done";
     assert!(scenario.sh(clients).await.contains("sidecar~default/reviews-"));
     scenario.sh("hubctl proxy-status; hubctl verify-install --context kind-west").await;
-    let remove = "hubctl uninstall --context kind-west --revision canary";
+    let remove = "hubctl uninstall -y --context kind-west --revision canary";
     let refused = scenario.try_sh(remove).await.expect_err("it is in use");
     assert!(refused.contains("namespace default, pod default/reviews-"), "{refused}");
 

@@ -48,6 +48,19 @@ fn a_fleet_that_is_in_the_way_is_named_and_one_that_crashed_is_cleared() {
 }
 
 #[test]
+fn a_fleet_starts_in_the_directory_of_the_variable() {
+    let user = User(tempfile::tempdir().expect("a directory"), PrivateRegistry::new(1));
+    std::fs::write(user.0.path().join("f.yaml"), "{name: f, hub: {nodes: 1}, clusters: [{name: a}]}").expect("a file");
+
+    for line in ["fleet up -f f.yaml", "clusters"] {
+        let mut hubctl = Command::new(binaries().join("hubctl"));
+        hubctl.args(line.split(' ')).current_dir(&user.0).env("ISTHMUS_FLEETS", user.1.path());
+        let output = hubctl.env("ISTHMUS_FLEET", user.0.path().join("one")).output().expect("hubctl runs");
+        assert!(output.status.success(), "{line}: {output:?}");
+    }
+}
+
+#[test]
 fn the_reason_why_a_program_ends_is_its_last_output_also_with_backtraces() {
     for program in ["isthmus-hub", "isthmus-agent", "isthmus-gateway", "isthmus-sidecar", "isthmus-dns"] {
         let mut command = Command::new(binaries().join(program));

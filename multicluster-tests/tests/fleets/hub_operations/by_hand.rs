@@ -55,13 +55,16 @@ impl HubByHand {
 
     /// Waits for a quorum, and for the same state on all members.
     pub(crate) async fn until_healthy(&self) {
-        for line in ["token list", "hub verify"] {
-            eventually(line, WITHIN, async || {
-                let output = self.run(line).await;
-                if output.status.success() { Ok(()) } else { Err(format!("{output:?}")) }
-            })
-            .await;
-        }
+        self.until_succeeds("token list").await;
+        self.until_succeeds("hub verify").await;
+    }
+
+    pub(crate) async fn until_succeeds(&self, line: &str) {
+        eventually(line, WITHIN, async || {
+            let output = self.run(line).await;
+            if output.status.success() { Ok(()) } else { Err(format!("{output:?}")) }
+        })
+        .await;
     }
 
     pub(crate) async fn json(&self, line: &str) -> Value {

@@ -2,6 +2,8 @@
 
 use std::fs;
 
+use hub_client::OperatorCredential;
+
 use crate::hub_operations::by_hand::HubByHand;
 use crate::hub_operations::support::{assert_says, column, wipe};
 
@@ -109,4 +111,37 @@ async fn a_node_stops_for_good_when_its_learner_has_become_the_hub() {
 
     hub.kill("new/hub-2").await;
     assert_says(&hub.refuses_to_start("hub-1").await, "a hub that has been replaced");
+}
+
+#[tokio::test]
+async fn a_hub_with_two_histories_gets_no_write_until_one_is_chosen() {
+    let mut hub = HubByHand::up(1).await;
+    let old = hub.json("hub backup saved").await["historyId"].as_str().unwrap().to_owned();
+    let credential = hub.path("operator.json");
+    let mut addresses = OperatorCredential::load(&credential).unwrap().api_addresses;
+
+    // The old node does not know the new one, as if they were on two sides of a partition.
+    hub.kill("hub-1").await;
+    hub.json("hub restore saved --dir new --member 2=@2:7443,@2:7444").await;
+    hub.start("new/hub-2");
+    hub.until_healthy().await;
+    let new = hub.json("hub status").await[0]["historyId"].as_str().unwrap().to_owned();
+    hub.start("hub-1");
+    let mut both = OperatorCredential::load(&credential).unwrap();
+    addresses.append(&mut both.api_addresses);
+    OperatorCredential { api_addresses: addresses, ..both }.save(&credential).unwrap();
+    hub.until_succeeds(&format!("token list --history {old}")).await;
+
+    let error = hub.fails("token create --cluster east").await;
+    assert!(error.contains("2 histories") && error.contains(&old) && error.contains(&new), "{error}");
+    assert_says(&hub.fails("hub status").await, "2 histories");
+    assert_says(&hub.fails("token create --cluster east --history 00").await, "no node of the hub answers with");
+
+    hub.json(&format!("token create --cluster east --history {old}")).await;
+    assert_eq!(column(&hub.json(&format!("token list --history {old}")).await, "cluster"), "east");
+    assert_eq!(column(&hub.json(&format!("token list --history {new}")).await, "cluster"), "");
+
+    hub.json(&format!("hub status --history {new}")).await;
+    hub.json("token create --cluster west").await;
+    assert_eq!(column(&hub.json(&format!("token list --history {new}")).await, "cluster"), "west");
 }

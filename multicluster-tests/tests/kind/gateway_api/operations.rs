@@ -13,7 +13,7 @@ pub(super) async fn change_parameters(scenario: &KindScenario) {
     step("a values file keeps managed gateways, and reaches the east-west gateway");
     let values = "<(echo 'config: {gateway: {tunnel: {connections: 2}}}')";
     let printed = scenario.sh(&format!("hubctl install --context kind-east --values {values} 2>&1")).await;
-    assert!(printed.contains("managedGatewaysIn stays") && printed.contains(r#"{"connections":2}"#), "{printed}");
+    assert!(!printed.contains("managedGateways") && printed.contains(r#"{"connections":2}"#), "{printed}");
 
     step("Recreate and back, an autoscaler and a disruption budget, after an edit by hand");
     scenario

@@ -85,7 +85,9 @@ pub(super) async fn other_profiles(scenario: &KindScenario) {
     step("the profile demo, with a port of the node");
     let gateway = "components.ingressGateways[0].k8s";
     let settings = format!("--set '{gateway}.service.type=ClusterIP' --set '{gateway}.service.ports[1].hostPort=8443'");
-    let shown = scenario.sh(&format!("hubctl install --set profile=demo --set tag=1.24.0 {settings} 2>&1")).await;
+    let shown = scenario
+        .sh(&format!("hubctl install -y --reset-values --set profile=demo --set tag=1.24.0 {settings} 2>&1"))
+        .await;
     for expected in [
         "warning: spec.tag has no effect in Isthmus",
         "+ Deployment istio-system/istio-egressgateway",
@@ -119,10 +121,11 @@ pub(super) async fn removal(scenario: &KindScenario) {
     assert!(scenario.sh(&ours).await.contains("deployment.apps/istio-egressgateway"));
 
     step("a smaller profile, and none");
-    scenario.sh("hubctl install").await;
+    scenario.assert_fails("hubctl install --reset-values", &["deletes the Deployment"]).await;
+    scenario.sh("hubctl install -y --reset-values").await;
     let left = scenario.sh(&ours).await;
     assert!(left.contains("ingressgateway") && !left.contains("egressgateway"), "{left}");
-    scenario.sh("hubctl uninstall --context kind-east --hub").await;
+    scenario.sh("hubctl uninstall -y --context kind-east --hub").await;
     assert_eq!(scenario.sh(&format!("{ours}; east get clusterproperties -o name")).await, "");
     scenario.sh(&format!("{ISTIO} get secret/tls-cert configmap/istio")).await;
 }
