@@ -31,7 +31,7 @@ async fn a_frozen_cluster_is_a_row_and_delays_no_command() {
             assert!(printed.contains(expected), "{command}: {printed}");
         }
 
-        scenario.until(&format!("{hubctl} clusters | grep west"), "unreachable").await;
+        scenario.until(&format!("{hubctl} clusters | grep west"), " dead ").await;
         let rows = scenario.sh(&format!("if {hubctl} check 2>&1; then exit 1; fi | tr -s ' '")).await;
         println!("{rows}");
         assert!(["FAIL west: Kubernetes API", "ok hub", "ok east"].iter().all(|row| rows.contains(row)), "{rows}");

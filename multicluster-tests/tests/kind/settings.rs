@@ -61,7 +61,7 @@ async fn follow_the_pages(scenario: &KindScenario) {
         step(&format!("round {round}: joins"));
         run(scenario, &[&blocks(JOINS, "Join a cluster from Git")[0], ADD_JOINS]).await;
         let joins: Value = serde_saphyr::from_str(&in_home(scenario, "cat joins.yaml").await).expect("YAML");
-        expected["hub"]["values"]["config"] = joins["config"].clone();
+        expected["hub"]["values"]["settings"]["config"] = joins["config"].clone();
         assert_eq!(settings(scenario).await, expected);
     }
 
