@@ -159,8 +159,15 @@ pub(crate) struct EdgeGateway {
     #[serde(default)]
     pub(crate) service_annotations: BTreeMap<String, String>,
     /// Host ports, keyed by the pod port that they forward to.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "by_port")]
     pub(crate) host_ports: BTreeMap<u16, u16>,
+}
+
+/// Below a flattened struct, as in the values document, serde does not read a JSON key as a number.
+fn by_port<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<BTreeMap<u16, u16>, D::Error> {
+    let invalid = |key: &str| serde::de::Error::custom(format!("{key:?} is not a port number"));
+    let by_text = BTreeMap::<String, u16>::deserialize(deserializer)?;
+    by_text.into_iter().map(|(key, port)| Ok((key.parse().map_err(|_| invalid(&key))?, port))).collect()
 }
 
 /// Settings of a HorizontalPodAutoscaler.

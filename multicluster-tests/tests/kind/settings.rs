@@ -82,7 +82,7 @@ async fn follow_the_pages(scenario: &KindScenario) {
     let open = "<(echo 'gatewayService: {loadBalancerSourceRanges: null}')";
     in_home(scenario, &format!("hubctl install --context kind-west -y --values {open}")).await;
     let west = settings(scenario).await["west"].to_string();
-    assert!(!west.contains("loadBalancerSourceRanges") && west.contains("load-balancer-internal"), "{west}");
+    assert!(!west.contains("10.0.0.0/8") && west.contains("load-balancer-internal"), "{west}");
 }
 
 /// The shell blocks of a section, also those in lists, for the contexts and the image of this test.

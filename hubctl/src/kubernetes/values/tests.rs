@@ -43,6 +43,18 @@ const FLAGS: &str =
     "--gateways 3 --gateway-port 443 --gateway-annotation a=1 --gateway-splice-with west --no-dns --relay-for b";
 
 #[test]
+fn host_ports_are_keyed_by_number() {
+    let gateway = |key: &str| {
+        let service = "{ports: [{name: https, port: 443, targetPort: 8443}]}";
+        format!(
+            "edgeGateways: [{{name: a, namespace: b, role: ingress, labels: {{a: b}}, service: {service}, hostPorts: {{{key}: 443}}}}]"
+        )
+    };
+    assert_eq!(values(&[&gateway("8443"), "--gateways 3"])["edgeGateways"][0]["hostPorts"], json!({"8443": 443}));
+    assert!(describe(&configured(&[&gateway("https")]).unwrap_err()).contains("hostPorts"));
+}
+
+#[test]
 fn what_is_omitted_stays() {
     let installed = values(&[PRIVATE, FLAGS, "meshConfig: {outboundTrafficPolicy: {mode: REGISTRY_ONLY}}"]);
     assert_eq!(installed["gateways"]["replicas"], 3);
