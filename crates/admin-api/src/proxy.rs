@@ -60,9 +60,12 @@ pub struct EndpointRow {
     pub ejected: bool,
     /// How often it was ejected.
     pub ejections: u32,
-    /// Whether it is in backoff because connecting to it failed.
+    /// Whether calls avoid it, for example because connecting to it failed.
     #[serde(rename = "aside")]
     pub backing_off: bool,
+    /// What is wrong with it, apart from an ejection.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub condition: Option<String>,
 }
 
 /// One open connection.

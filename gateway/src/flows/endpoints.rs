@@ -23,14 +23,14 @@ impl Endpoints {
         let avoided: BTreeSet<&String> = avoided.iter().collect();
         candidates.sort_by_cached_key(|candidate| {
             let health = self.0.get(&candidate.address);
-            (health.is_refusing(now), avoided.contains(&candidate.endpoint), health.active, rand::random::<u32>())
+            (health.condition(now), avoided.contains(&candidate.endpoint), health.active, rand::random::<u32>())
         });
         candidates
     }
 
     /// Whether one of the candidates could not be reached recently.
     pub(crate) fn has_failed(&self, candidates: &[EndpointCandidate], now: Instant) -> bool {
-        candidates.iter().any(|it| self.0.get(&it.address).is_refusing(now))
+        candidates.iter().any(|it| !self.0.get(&it.address).condition(now).is_reachable())
     }
 
     /// Counts one stream until the guard is dropped.

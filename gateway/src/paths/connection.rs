@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 use identity::PeerIdentity;
 use mesh::timers::SUSPECT_MIN;
 use mesh::transport::{
-    Cleanness, Nearness, NewInnerConnection, Observation, PacketCounts, PathAction, PathHealth, Transport, TunnelMode,
-    inner_lifetime_limit, open_timeout,
+    Grade, Link, LinkSample, NewInnerConnection, Observation, PacketCounts, PathAction, PathHealth, Transport,
+    TunnelMode, inner_lifetime_limit, open_timeout,
 };
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
@@ -90,8 +90,7 @@ pub(crate) struct Connection {
     health: Mutex<PathHealth>,
     /// The received bytes that count as signs of health.
     received: AtomicU64,
-    nearness: Mutex<Nearness>,
-    cleanness: Mutex<Cleanness>,
+    link: Mutex<Link>,
     report: Mutex<PeerReport>,
     state: watch::Sender<ConnectionState>,
     streams: AtomicUsize,
@@ -131,8 +130,7 @@ impl Connection {
             origin,
             received: AtomicU64::new(0),
             health: Mutex::new(PathHealth::new(Instant::now())),
-            nearness: Mutex::new(Nearness::new(Instant::now())),
-            cleanness: Mutex::new(Cleanness::new(Instant::now())),
+            link: Mutex::new(Link::new(Instant::now())),
             report: Mutex::new(report),
             state: watch::Sender::new(ConnectionState::Usable),
             streams: AtomicUsize::new(0),
@@ -246,38 +244,26 @@ impl Connection {
         self.probe_rtt.store(smoothed, Ordering::Relaxed);
     }
 
-    /// Whether sidecars may share inner connections on it, and its flows may move to lanes.
-    pub(crate) fn is_near(&self, now: Instant) -> bool {
-        self.nearness().is_near(now)
-    }
-
-    /// Whether this connection loses so few packets that requests may share inner connections on it, whatever its
-    /// round-trip time.
-    pub(crate) fn is_clean(&self) -> bool {
-        self.cleanness().is_clean()
+    /// Decides what may share an inner connection on it, and whether its flows may move to lanes.
+    pub(crate) fn grade(&self, now: Instant) -> Grade {
+        self.link.lock().grade(now)
     }
 
     /// The round trip by which proxies order clusters.
     pub(super) fn steady_rtt(&self) -> Option<Duration> {
-        self.nearness().round_trip()
+        self.link.lock().round_trip()
     }
 
-    pub(super) fn observe_nearness(&self, now: Instant) {
-        let min_rtt = self.wire.quic().map_or_else(|| self.rtt(), quinn::Connection::min_rtt);
+    /// `has_heavy_loss` is the verdict on all connections of its path.
+    pub(super) fn measure_link(&self, has_heavy_loss: bool, now: Instant) {
         let rtt = self.rtt();
-        if rtt.is_zero() {
-            // A reverse connection over TCP is in use before its first probe is answered.
-            return;
-        }
-        let counts = self.flows.packet_counts();
-        self.nearness().observe(now, (min_rtt, rtt), counts);
-
-        let both_directions = counts + self.report().packets;
-        self.cleanness().observe(now, rtt, both_directions);
+        let min_rtt = self.wire.quic().map_or(rtt, quinn::Connection::min_rtt);
+        let sample =
+            LinkSample { min_rtt, rtt, own: self.flows.packet_counts(), peer: self.report().packets, has_heavy_loss };
+        self.link.lock().observe(now, sample);
     }
 
     pub(super) fn record_report(&self, report: PeerReport) {
-        self.nearness().observe_peer(Instant::now(), report.packets);
         *self.report.lock() = report;
     }
 
@@ -368,14 +354,6 @@ impl Connection {
             }
             change
         });
-    }
-
-    fn nearness(&self) -> MutexGuard<'_, Nearness> {
-        self.nearness.lock()
-    }
-
-    fn cleanness(&self) -> MutexGuard<'_, Cleanness> {
-        self.cleanness.lock()
     }
 
     fn health(&self) -> MutexGuard<'_, PathHealth> {

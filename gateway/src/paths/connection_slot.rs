@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use admin_api::gateway::{Carried, ConnectionRow};
 use mesh::model::Reach;
-use mesh::transport::Transport;
+use mesh::transport::{Grade, Transport};
 use parking_lot::{Mutex, MutexGuard};
 
 use super::Connection;
@@ -75,8 +75,8 @@ impl ConnectionSlot {
             id: self.id.clone(),
             transport: self.transport.into(),
             usable: current.is_some_and(|it| it.is_usable()),
-            near: current.is_some_and(|it| it.is_near(now)),
-            clean: current.is_some_and(|it| it.is_clean()),
+            near: current.is_some_and(|it| it.grade(now) == Grade::Near),
+            clean: current.is_some_and(|it| it.grade(now) <= Grade::Clean),
             splicing: current.is_some_and(|it| it.is_splicing()),
             lanes: current.map_or(0, |it| it.lanes().open.load(Ordering::Relaxed)),
             rtt_ms: current.map(|it| it.rtt().as_secs_f64() * 1000.0),

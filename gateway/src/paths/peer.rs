@@ -5,7 +5,9 @@ use std::time::{Duration, Instant};
 
 use admin_api::gateway::PathRow;
 use mesh::model::Reach;
-use mesh::transport::{ConnectionLoad, HeavyLoss, PacketCounts, Transport, TransportChoice, TransportObservation};
+use mesh::transport::{
+    ConnectionLoad, Grade, HeavyLoss, PacketCounts, Transport, TransportChoice, TransportObservation,
+};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
 
@@ -94,7 +96,6 @@ impl Peer {
     /// The current connections with their load; `gateway` is the peer's number.
     pub(super) fn loads(&self, gateway: usize, now: Instant) -> Vec<(ConnectionLoad, Arc<Connection>)> {
         let preferred = self.choice().preferred();
-        let lossy = self.is_lossy();
         let load = |connection: Arc<Connection>| {
             let load = ConnectionLoad {
                 gateway,
@@ -102,7 +103,7 @@ impl Peer {
                 preferred,
                 usable: connection.is_usable(),
                 suspect: connection.is_suspect(now),
-                lossy,
+                grade: connection.grade(now),
                 flows: connection.streams(),
                 bulk: connection.flows().bulk(),
                 share: connection.share(now),
@@ -124,7 +125,7 @@ impl Peer {
     }
 
     /// Whether new flows would meet heavy loss. TCP does not report its own.
-    pub(super) fn is_lossy(&self) -> bool {
+    pub(super) fn has_heavy_loss(&self) -> bool {
         let is_lossy = self.loss().iter().any(HeavyLoss::is_lossy);
         is_lossy && self.uses_quic()
     }
@@ -166,7 +167,7 @@ impl Peer {
             proxied: self.is_proxied(),
             idle: self.is_idle(now),
             usable,
-            lossy: self.is_lossy(),
+            lossy: self.slots().filter_map(|slot| slot.current()).any(|it| it.grade(now) == Grade::Bad),
             unreachable_services,
             transport: preferred.into(),
             rtt_ms: best.and_then(|row| row.rtt_ms),

@@ -5,7 +5,7 @@ use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use mesh::model::ClusterName;
-use mesh::transport::LostClusters;
+use mesh::transport::{Grade, LostClusters};
 use tokio::sync::{broadcast, watch};
 
 use super::connection::{Connection, Origin};
@@ -21,11 +21,9 @@ pub(crate) struct PathState {
     /// The path that the connection belongs to.
     pub(crate) path: String,
     pub(crate) usable: bool,
-    pub(crate) near: bool,
-    pub(crate) clean: bool,
+    pub(crate) grade: Grade,
     /// It runs over TCP, and new flows take QUIC.
     pub(crate) superseded: bool,
-    pub(crate) lossy: bool,
     pub(crate) round_trip: Option<Duration>,
 }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use mesh::timers::{HANDSHAKE_TIMEOUT, IDLE_SITE_TICK, REPLACE_AFTER, TICK};
-use mesh::transport::{PathAction, Transport};
+use mesh::transport::{Grade, PathAction, Transport};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{interval, timeout};
@@ -268,7 +268,7 @@ impl Supervisor {
 
     fn install(&self, connection: Arc<Connection>) -> Arc<Connection> {
         // So that the first report says whether it is near.
-        connection.observe_nearness(Instant::now());
+        connection.measure_link(self.peer.has_heavy_loss(), Instant::now());
         tracing::info!(connection = self.slot.id, address = %connection.wire.remote_address(), "connection is up");
         self.slot.install(Arc::clone(&connection));
         self.publish_state();
@@ -292,24 +292,22 @@ impl Supervisor {
         if let Some(leaving) = slot.current().filter(|it| it.wire.is_going_away() && !it.wire.is_closed()) {
             context.reports.publish_departure(&leaving, None);
         }
-        let near = context.tunnel.sharing && slot.current().is_some_and(|it| it.is_near(Instant::now()));
-        let clean = context.tunnel.sharing && slot.current().is_some_and(|it| it.is_clean());
+        let best_grade = if context.tunnel.sharing { Grade::Near } else { Grade::Lossy };
+        let grade = slot.current().map_or(Grade::Lossy, |it| it.grade(Instant::now()).max(best_grade));
         let superseded = usable && slot.transport == Transport::Tcp && peer.uses_quic();
         let state = PathState {
             cluster: peer.target.cluster.clone(),
             path: peer.id.clone(),
             usable,
-            near,
-            clean,
+            grade,
             superseded,
-            lossy: peer.is_lossy(),
             round_trip: slot.current().and_then(|it| it.steady_rtt()),
         };
         context.reports.publish(&slot.id, Some(state));
     }
 
     fn observe(&self, connection: &Arc<Connection>, now: Instant) {
-        connection.observe_nearness(now);
+        connection.measure_link(self.peer.has_heavy_loss(), now);
         for action in connection.observe(now) {
             self.apply(connection, action);
         }

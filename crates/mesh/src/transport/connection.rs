@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{FlowClass, Transport};
+use super::{FlowClass, Grade, Transport};
 use crate::timers::ANSWER_TIMEOUT;
 
 /// Streams that a gateway lets its peer have open on one connection.
@@ -37,8 +37,8 @@ pub struct ConnectionLoad {
     pub usable: bool,
     /// Something was sent and nothing was received for longer than usual.
     pub suspect: bool,
-    /// The path to its gateway has [heavy loss](super::HeavyLoss).
-    pub lossy: bool,
+    /// The quality of its link.
+    pub grade: Grade,
     /// Active flows.
     pub flows: usize,
     /// Flows among them that are bulk now.
@@ -67,7 +67,7 @@ pub fn pick_connection(connections: &[ConnectionLoad], class: FlowClass, tie: f6
         .map(|members| {
             let of = |index: &usize| &connections[*index];
             let suspect = members.iter().map(of).all(|it| it.suspect);
-            let lossy = members.iter().map(of).any(|it| it.lossy);
+            let lossy = members.iter().map(of).any(|it| it.grade == Grade::Bad);
             let flows: usize = members.iter().map(|index| of(index).flows).sum();
             // The mean: how many connections there are says nothing about what the gateway behind them can take.
             let share = members.iter().map(|index| of(index).share).sum::<f64>() / count(members.len());
@@ -179,7 +179,7 @@ mod tests {
                 let words: Vec<&str> = words.split_whitespace().collect();
                 let value = |name: &str| words.iter().find_map(|word| word.strip_prefix(name));
                 connections.push(ConnectionLoad {
-                    lossy: false,
+                    grade: Grade::Clean,
                     gateway,
                     transport: if words.contains(&"tcp") { Transport::Tcp } else { Transport::Quic },
                     preferred,
@@ -243,7 +243,7 @@ mod tests {
     fn a_connection_without_free_streams_gets_no_flow() {
         let quic = Transport::Quic;
         let calm = |flows| ConnectionLoad {
-            lossy: false,
+            grade: Grade::Clean,
             gateway: 0,
             transport: quic,
             preferred: quic,
@@ -279,13 +279,13 @@ mod tests {
             preferred: Transport::Quic,
             usable: true,
             suspect: false,
-            lossy: true,
+            grade: Grade::Bad,
             flows: 0,
             bulk: 0,
             share: 1.0,
         };
         for (suspect, expected) in [(false, 1), (true, 0)] {
-            let busy = ConnectionLoad { gateway: 1, lossy: false, flows: 500, suspect, ..lossy };
+            let busy = ConnectionLoad { gateway: 1, grade: Grade::Clean, flows: 500, suspect, ..lossy };
             assert_eq!(pick_connection(&[lossy.clone(), busy], FlowClass::Small, 0.0), Some(expected));
         }
     }

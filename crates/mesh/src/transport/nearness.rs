@@ -40,7 +40,7 @@ impl std::ops::Add for PacketCounts {
 
 /// The recent history of one connection.
 #[derive(Debug, Clone)]
-pub struct Nearness {
+pub(super) struct Nearness {
     was_short: bool,
     /// When the round trip was last below [`FAR_RTT`].
     short_at: Instant,
@@ -73,7 +73,7 @@ impl LossPeriod {
 
 impl Nearness {
     /// A new connection, which is not near until its round trip is known.
-    pub fn new(now: Instant) -> Self {
+    pub(super) fn new(now: Instant) -> Self {
         let period = LossPeriod { began: now, before: PacketCounts::default() };
         Self {
             was_short: false,
@@ -87,7 +87,7 @@ impl Nearness {
     }
 
     /// Takes the least and the smoothed round trip, and the packets of this end.
-    pub fn observe(&mut self, now: Instant, (min_rtt, rtt): (Duration, Duration), counts: PacketCounts) {
+    pub(super) fn observe(&mut self, now: Instant, (min_rtt, rtt): (Duration, Duration), counts: PacketCounts) {
         self.was_short |= min_rtt < NEAR_RTT;
         if rtt < FAR_RTT {
             self.short_at = now;
@@ -105,19 +105,19 @@ impl Nearness {
     }
 
     /// The round trip without its jitter, because each change is sent to all proxies.
-    pub fn round_trip(&self) -> Option<Duration> {
+    pub(super) fn round_trip(&self) -> Option<Duration> {
         self.round_trip
     }
 
     /// Takes the packets of the other end, as it has reported them.
-    pub fn observe_peer(&mut self, now: Instant, counts: PacketCounts) {
+    pub(super) fn observe_peer(&mut self, now: Instant, counts: PacketCounts) {
         if self.peer.is_lossy(now, counts) {
             self.lossy_at = Some(now);
         }
     }
 
     /// Whether the connection is short, and has lost few packets lately in either direction.
-    pub fn is_near(&self, now: Instant) -> bool {
+    pub(super) fn is_near(&self, now: Instant) -> bool {
         let age = |time| now.saturating_duration_since(time);
         self.was_short && age(self.short_at) < FAR_AFTER && self.lossy_at.is_none_or(|at| age(at) >= LOSSY_FOR)
     }

@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use admin_api::proxy::{Division, EndpointRow, PoolEntry, StreamRow};
-use mesh::request::{ConnectionFacts, EntryPoint, RouteDecision};
+use mesh::request::{Condition, ConnectionFacts, EntryPoint, Health, RouteDecision, condition};
 
 use super::Outbound;
 use super::context::{ExplainRequest, IngressKind, RequestContext};
 use super::decide::RouteQuery;
 use super::target_key::TargetKey;
+use super::targets::judge::Judge;
 use crate::transport::pool::peer::PeerConnection;
 
 impl Outbound {
@@ -64,21 +65,26 @@ impl Outbound {
         self.0.decide(view, &query).await
     }
 
-    /// The endpoints in use: those that are busy, ejected or in backoff, and those with an ejection history.
+    /// The endpoints in use: those that are busy, not in good condition, or have an ejection history.
     pub fn endpoints(&self) -> Vec<EndpointRow> {
         let now = std::time::Instant::now();
-        let mut notable = self.0.health.notable();
-        notable.retain(|(key, health)| health.active > 0 || self.0.is_avoided(key, health, now));
+        let judge = |key: &TargetKey, health: &Health| condition(self.0.evidence(key, health), now);
+        let mut notable = self.0.health.all();
+        notable.retain(|(key, health)| health.active > 0 || judge(key, health) != Condition::Good);
         let mut busy: BTreeMap<TargetKey, u32> =
             notable.into_iter().map(|(key, health)| (key, health.active)).collect();
 
-        let row = |service: String, key: &TargetKey, active, ejected, ejections| EndpointRow {
-            service,
-            endpoint: key.to_string(),
-            active,
-            ejected,
-            ejections,
-            backing_off: self.0.is_avoided(key, &self.0.health.get(key), now),
+        let row = |service: String, key: &TargetKey, active, ejected, ejections| {
+            let condition = judge(key, &self.0.health.get(key));
+            EndpointRow {
+                service,
+                endpoint: key.to_string(),
+                active,
+                ejected,
+                ejections,
+                backing_off: condition.obstacle().is_some(),
+                condition: (condition != Condition::Good).then(|| condition.to_string()),
+            }
         };
         let mut rows = Vec::new();
         for destination in self.0.destinations.all() {
@@ -96,7 +102,7 @@ impl Outbound {
     pub fn division(&self, decision: &RouteDecision) -> Option<Division> {
         decision.cross_cluster.as_ref()?;
         let destination = self.0.destinations.of(decision);
-        let local = destination.spillover.local_health(decision, &self.0.is_healthy(decision, &destination));
+        let local = destination.spillover.local_health(Judge { engine: &self.0, decision, destination: &destination });
         let (local, local_share) = local.unzip();
         Some(Division {
             local_share,

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use http::{Request, Response, Version};
 use mesh::model::{ClusterName, ServiceName};
-use mesh::request::{ClientChoice, DNS_TTL, RouteDecision};
+use mesh::request::{ClientChoice, ClusterReach, DNS_TTL, RouteDecision};
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
@@ -75,7 +75,7 @@ impl PodConnection {
     /// Resolves when the connection should close: after a reset, when the pod's cluster becomes lost, or when other pods return.
     pub(super) async fn until_closing(&self, engine: &Engine) {
         let gateways = &engine.remote_dialer.gateways;
-        let is_lost = || self.cluster.as_ref().is_some_and(|cluster| gateways.lost_clusters().contains(cluster));
+        let is_lost = || self.cluster.as_ref().is_some_and(|it| gateways.reach(it) == ClusterReach::Lost);
 
         // Only a new loss closes the connection. A client that reconnects to a lost pod keeps its connection, because
         // other pods may serve its requests.

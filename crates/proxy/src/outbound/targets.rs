@@ -4,6 +4,7 @@ pub(super) mod attempt;
 pub(super) mod destinations;
 pub(super) mod dns_cache;
 mod hostnames;
+pub(super) mod judge;
 pub(super) mod outcome;
 pub(super) mod servers;
 pub(super) mod spillover;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use foldhash::fast::RandomState;
-use mesh::request::Health;
+use mesh::request::{Condition, Health};
 use parking_lot::{Mutex, MutexGuard};
 
 /// A smaller table keeps its blank entries.
@@ -65,12 +65,9 @@ impl<K: Eq + Hash + Clone> HealthTable<K> {
         self.entry(key).lock().record_unreachable(Instant::now(), rand::random());
     }
 
-    pub(crate) fn is_backing_off(&self, key: &K) -> bool {
-        self.get(key).is_backing_off(Instant::now())
-    }
-
-    pub(crate) fn has_outage(&self, key: &K) -> bool {
-        self.get(key).has_outage(Instant::now())
+    /// The condition of an upstream of which only its attempts are known.
+    pub(crate) fn condition(&self, key: &K) -> Condition {
+        self.get(key).condition(Instant::now())
     }
 
     /// Ends the backoff of upstreams whose state has changed.
@@ -79,12 +76,9 @@ impl<K: Eq + Hash + Clone> HealthTable<K> {
         self.lock().by_key.iter().filter(|(key, _)| matches(key)).for_each(|(_, it)| it.lock().retry_now(now));
     }
 
-    /// Every upstream that is busy or has an outage, for the debug pages.
-    pub(crate) fn notable(&self) -> Vec<(K, Health)> {
-        let now = Instant::now();
-        let entries = self.lock();
-        let all = entries.by_key.iter().map(|(key, health)| (key, *health.lock()));
-        all.filter(|(_, it)| it.active > 0 || it.has_outage(now)).map(|(key, it)| (key.clone(), it)).collect()
+    /// Every upstream, for the debug pages.
+    pub(crate) fn all(&self) -> Vec<(K, Health)> {
+        self.lock().by_key.iter().map(|(key, health)| (key.clone(), *health.lock())).collect()
     }
 }
 
@@ -123,8 +117,8 @@ mod tests {
         let _guards = [table.entry(&0).start(), table.entry(&0).start()];
         table.record_unreachable(&1);
         (2..10_000).for_each(|key| drop(table.entry(&key).start()));
-        let in_flight = table.notable().into_iter().map(|(key, health)| (key, health.active));
-        assert_eq!(HashMap::from_iter(in_flight), HashMap::from([(0, 2), (1, 0)]));
-        assert!(table.is_backing_off(&1) && table.lock().by_key.len() <= SWEEP_MIN);
+        let in_flight = [0, 1].map(|key| table.get(&key).active);
+        assert_eq!(in_flight, [2, 0]);
+        assert!(!table.condition(&1).is_reachable() && table.lock().by_key.len() <= SWEEP_MIN);
     }
 }

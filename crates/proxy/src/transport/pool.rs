@@ -45,7 +45,6 @@ use crate::io::workers;
 use aging::{Life, Usage};
 
 pub use policy::{Policy, Preconnect, Sharing};
-pub use reported_paths::LinkQuality;
 pub(crate) use spread::{PickPod, PodChoice};
 
 /// How long a destination that has sent or received bulk data is expected to do so again. Rarer transfers delay only

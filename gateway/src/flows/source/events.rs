@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use api::tunnel::{Departure, LostClusters, PathEvent};
+use mesh::transport::Grade;
 use proxy::hbone::Incoming;
 use proxy::transport::tunnel::encode_event;
 use tokio::io::AsyncWriteExt;
@@ -100,10 +101,10 @@ fn changes(before: &PathStates, now: &PathStates) -> Vec<PathEvent> {
         path: id.clone(),
         cluster: state.cluster.to_string(),
         usable,
-        near: usable && state.near,
-        clean: usable && state.clean,
+        near: usable && state.grade == Grade::Near,
+        clean: usable && state.grade <= Grade::Clean,
         superseded: usable && state.superseded,
-        lossy: usable && state.lossy,
+        lossy: usable && state.grade == Grade::Bad,
         round_trip_ms: state.round_trip.filter(|_| usable).and_then(|it| it.as_millis().try_into().ok()),
         withdrawn: None,
         departure: None,

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use identity::PeerPolicy;
-use mesh::transport::TunnelRequest;
+use mesh::transport::{Grade, TunnelRequest};
 use proxy::overload::{Cost, Source};
 use proxy::transport::lane::{self, DialLane, LaneToken};
 
@@ -25,7 +25,7 @@ pub(super) fn dial_lane(
     let credentials = context.credentials.clone();
     let shares = context.shares.clone();
     Box::new(move || {
-        if !connection.is_near(Instant::now()) {
+        if connection.grade(Instant::now()) != Grade::Near {
             return None;
         }
         let remote = Arc::clone(view.borrow().clusters.get(&cluster)?);

@@ -90,10 +90,11 @@ fn active(load: &[&Load]) -> u64 {
 
 fn state(load: &[&Load]) -> String {
     let times = load.iter().map(|row| row.ejections).max().unwrap_or_default();
-    match (load.iter().any(|row| row.ejected), load.iter().any(|row| row.backing_off), times) {
+    let worst = load.iter().filter(|row| row.backing_off || row.condition.is_some()).max_by_key(|row| row.backing_off);
+    match (load.iter().any(|row| row.ejected), worst, times) {
         (true, _, _) => format!("ejected, {times} times so far"),
-        (false, true, _) => "aside: the last connection attempt failed".to_owned(),
-        (false, false, 1..) => format!("was ejected {times} times"),
+        (false, Some(row), _) => row.condition.as_deref().unwrap_or("aside").to_owned(),
+        (false, None, 1..) => format!("was ejected {times} times"),
         _ => String::new(),
     }
 }
@@ -112,7 +113,8 @@ mod tests {
         }}, "entries": {}});
         let loads = json!([
             {"service": "", "endpoint": "10.0.0.1:9080", "active": 3, "ejected": true, "ejections": 2, "aside": false},
-            {"service": "", "endpoint": "west/reviews version=v2", "active": 1, "ejected": false, "ejections": 0, "aside": true},
+            {"service": "", "endpoint": "west/reviews version=v2", "active": 1, "ejected": false, "ejections": 0, "aside": true,
+                "condition": "aside: no gateway has a path to its cluster"},
             {"service": "x", "endpoint": "192.0.2.1:443", "active": 0, "ejected": false, "ejections": 0, "aside": false},
         ]);
         let rows = rows(&from_value(view).unwrap(), &from_value::<Vec<Load>>(loads).unwrap());
@@ -120,7 +122,7 @@ mod tests {
         assert_eq!(rows[0].state, "ejected, 2 times so far");
         assert_eq!((rows[0].active, rows[0].address.as_str()), (3, "10.0.0.1:9080"));
         assert_eq!(rows[1].endpoint, "west/reviews (version=v2)");
-        assert_eq!(rows[1].state, "aside: the last connection attempt failed");
+        assert_eq!(rows[1].state, "aside: no gateway has a path to its cluster");
         assert_eq!(rows[2].endpoint, "192.0.2.1:443");
     }
 }

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use super::condition::{Condition, Fault, condition};
 use super::outlier::Outcome;
 use super::pick::Load;
 use crate::timers::{
@@ -55,16 +56,6 @@ struct Unanswered {
     count: u32,
     first: Instant,
     last: Instant,
-}
-
-/// What a proxy knows about the paths to another cluster.
-#[derive(Debug, Clone, Copy)]
-pub struct ClusterPaths {
-    /// Whether the paths go through a relay. Such a path connects only when a flow needs it, so it can be down while the
-    /// cluster is reachable.
-    pub is_relayed: bool,
-    /// Whether one of the gateways that the proxy is connected to has a usable path. `None` if it is connected to none.
-    pub has_path: Option<bool>,
 }
 
 /// How a TCP connection has ended.
@@ -201,21 +192,18 @@ impl Health {
         }
     }
 
+    /// Its condition, if nothing but its attempts is known.
+    pub fn condition(&self, now: Instant) -> Condition {
+        condition(self.into(), now)
+    }
+
     /// Whether others are preferred, because it could not be reached.
-    pub fn is_backing_off(&self, now: Instant) -> bool {
+    pub(super) fn is_backing_off(&self, now: Instant) -> bool {
         self.outage.is_some_and(|it| now < it.until)
     }
 
-    /// Whether an upstream is still avoided after its backoff, because the gateways report no path to its cluster.
-    ///
-    /// A request that tested the upstream would only wait for a path at each gateway. `paths` is called only during an
-    /// outage, and returns `None` for an upstream in the local cluster.
-    pub fn is_cut_off(&self, now: Instant, paths: impl FnOnce() -> Option<ClusterPaths>) -> bool {
-        self.has_outage(now) && paths().is_some_and(|it| !it.is_relayed && it.has_path == Some(false))
-    }
-
     /// Whether it could not be reached, and has not succeeded since.
-    pub fn has_outage(&self, now: Instant) -> bool {
+    pub(super) fn has_outage(&self, now: Instant) -> bool {
         self.outage.is_some_and(|it| now < it.until + FAILURE_MEMORY)
     }
 
@@ -230,45 +218,50 @@ impl Health {
     }
 
     /// Whether its latest attempt has failed recently.
-    pub fn is_failing(&self, now: Instant) -> bool {
+    fn is_failing(&self, now: Instant) -> bool {
         self.failing_until.is_some_and(|until| now < until)
     }
 
     /// Whether the upstream has answered nothing for much longer than it usually takes, or for [`SILENT_MIN`] if it has
     /// never answered.
-    pub fn is_silent(&self, now: Instant) -> bool {
+    fn is_silent(&self, now: Instant) -> bool {
         self.unanswered.is_some_and(|it| {
             let expected = SILENT_MIN.max(self.slowest_answer * SILENT_AFTER_ANSWERS);
             now >= it.first + expected && now < it.last + expected + SILENCE_MEMORY
         })
     }
 
-    /// Whether the upstream's recent requests have all failed or remained unanswered. This state expires, so that a
-    /// recovery is noticed.
-    pub fn serves_nothing(&self, now: Instant) -> bool {
-        let is_hanging = self.unanswered.is_some_and(|it| it.count >= UNANSWERED_MIN) && self.is_silent(now);
-        is_hanging || (self.error_share > ONLY_ERRORS && self.is_failing(now))
-    }
+    /// How its application fails, if it does. That expires, so that a recovery is noticed.
+    pub(super) fn fault(&self, now: Instant) -> Option<Fault> {
+        let is_failing = self.is_failing(now);
+        let has_only_errors = is_failing && self.error_share > ONLY_ERRORS;
+        let Some(unanswered) = self.unanswered.filter(|_| self.is_silent(now)) else {
+            return is_failing.then_some(if has_only_errors { Fault::OnlyErrors } else { Fault::Errors });
+        };
 
-    /// Whether the upstream [serves nothing](Self::serves_nothing), and requests have also failed or their clients have
-    /// given up. This excludes long polls, which are merely waiting.
-    pub fn fails_everything(&self, now: Instant) -> bool {
-        self.serves_nothing(now) && (self.is_failing(now) || self.unanswered.is_some_and(|it| it.count > self.active))
+        let is_hanging = unanswered.count >= UNANSWERED_MIN;
+        let have_clients_left = unanswered.count > self.active;
+        Some(match is_hanging {
+            _ if has_only_errors => Fault::LosesRequests,
+            true if is_failing || have_clients_left => Fault::LosesRequests,
+            true => Fault::Hanging,
+            false => Fault::Slow,
+        })
     }
 
     /// Returns the upstream's [`Load`], with defaults for the fields that this record does not track.
     pub fn load(&self, now: Instant) -> Load {
-        Load {
-            active: self.active,
-            error_share: if self.is_failing(now) { self.error_share } else { 0.0 },
-            silent: self.is_silent(now),
-            backing_off: self.is_backing_off(now),
-            ..Load::default()
-        }
+        self.load_with(self.condition(now), now)
+    }
+
+    /// The same, with a verdict on more evidence.
+    pub fn load_with(&self, condition: Condition, now: Instant) -> Load {
+        let error_share = if self.is_failing(now) { self.error_share } else { 0.0 };
+        Load { active: self.active, error_share, condition, ..Load::default() }
     }
 
     /// See [`Self::record_refusal`].
-    pub fn is_refusing(&self, now: Instant) -> bool {
+    pub(crate) fn is_refusing(&self, now: Instant) -> bool {
         self.refusing_until.is_some_and(|until| now < until)
     }
 
@@ -302,27 +295,6 @@ mod tests {
         assert!(!health.is_backing_off(now) && health.has_outage(now) && health.is_blank(now + FAILURE_MEMORY));
         health.record_reached();
         assert!(health.is_blank(now));
-    }
-
-    #[test]
-    fn an_upstream_that_has_failed_is_avoided_while_the_gateways_report_no_path() {
-        let mut health = Health::default();
-        let failed = Instant::now();
-        let direct = |has_path| move || Some(ClusterPaths { is_relayed: false, has_path });
-        assert!(!health.is_cut_off(failed, direct(Some(false))), "the first flow waits for a path");
-
-        health.record_unreachable(failed, 0.5);
-        let after_backoff = failed + BACKOFF_FIRST;
-        for (has_path, expected) in [(Some(false), true), (Some(true), false), (None, false)] {
-            assert_eq!(health.is_cut_off(after_backoff, direct(has_path)), expected, "{has_path:?}");
-        }
-
-        let relayed = ClusterPaths { is_relayed: true, has_path: Some(false) };
-        assert!(!health.is_cut_off(after_backoff, || Some(relayed)), "only a flow would connect the path");
-        assert!(!health.is_cut_off(after_backoff, || None), "a local upstream needs no path");
-
-        let much_later = after_backoff + FAILURE_MEMORY;
-        assert!(!health.is_cut_off(much_later, direct(Some(false))), "a gateway that is not connected may have a path");
     }
 
     #[test]
@@ -360,9 +332,9 @@ mod tests {
         let mut health = Health::default();
         health.record_request(start);
         assert_eq!(silent_seconds(&health), Vec::from_iter(1..11), "it has never served");
-        assert!(!health.serves_nothing(start + SILENT_MIN), "one request may be slow");
+        assert!(!health.condition(start + SILENT_MIN).serves_nothing(), "one request may be slow");
         (0..2).for_each(|_| health.record_request(start));
-        assert!(health.serves_nothing(start + SILENT_MIN));
+        assert!(health.condition(start + SILENT_MIN).serves_nothing());
 
         health.record_answer(Duration::from_secs(5));
         assert!(silent_seconds(&health).is_empty());
@@ -376,9 +348,9 @@ mod tests {
         let mut health = Health::default();
         for errors in 1..=8 {
             health.record_outcome(Outcome::Answered(429), || now);
-            assert_eq!(health.serves_nothing(now), errors == 8);
+            assert_eq!(health.condition(now).serves_nothing(), errors == 8);
         }
-        assert!(!health.serves_nothing(now + AFTER_ERRORS));
+        assert!(!health.condition(now + AFTER_ERRORS).serves_nothing());
     }
 
     #[test]

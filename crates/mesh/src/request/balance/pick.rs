@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 
+use super::condition::Condition;
 use super::hash::hash_of;
 use super::priority::choose_level;
 use super::weights::Weights;
@@ -21,12 +22,8 @@ pub struct Load {
     pub active: u32,
     /// The share of the target's recent attempts that have failed, or 0 unless the latest attempt has failed.
     pub error_share: f32,
-    /// Whether the target has answered nothing for much longer than it usually takes.
-    pub silent: bool,
-    /// In backoff after failures: others are preferred, but it is better than nothing.
-    pub backing_off: bool,
-    /// Ejected by the destination's outlier detection: never picked.
-    pub outlier_ejected: bool,
+    /// The verdict on the target.
+    pub condition: Condition,
     /// Already tried for this request.
     pub tried: bool,
     /// Its cap is reached: never picked, whatever else is left.
@@ -44,9 +41,9 @@ impl Load {
         CLASSES.iter().position(|class| class(self)).unwrap_or(CLASSES.len())
     }
 
-    /// Whether the target is a first choice: available, not tried yet, and not in backoff.
+    /// Whether the target is a first choice: available, not tried yet, and not avoided.
     pub fn is_preferred(&self) -> bool {
-        self.is_untried() && !self.backing_off
+        self.is_untried() && self.condition.obstacle().is_none()
     }
 
     /// Whether the target's latest attempt has failed. If so, having few requests in flight does not show that it is
@@ -76,7 +73,7 @@ impl Load {
     }
 
     fn is_open(&self) -> bool {
-        !self.outlier_ejected && !self.capped
+        !self.condition.is_ejected() && !self.capped
     }
 }
 
@@ -122,7 +119,7 @@ pub struct Pick {
     pub target: Target,
 }
 
-/// Picks a target: from the first tier with one that is neither in backoff nor tried; else an untried one in backoff;
+/// Picks a target: from the first tier with one that is neither avoided nor tried; else an untried one that is avoided;
 /// else a tried one (a single endpoint that restarts is worth a second attempt). One that outlier detection has ejected
 /// is never picked, unless so many are that the policy ignores ejections. The pod of a persistent session comes before
 /// all targets that are in no better state.
@@ -183,7 +180,7 @@ fn first_tier(
         return Some(first);
     }
     let health = |tier: &Tier| LocalHealth {
-        healthy: tier.targets.iter().map(load).filter(|load| !load.outlier_ejected).count(),
+        healthy: tier.targets.iter().map(load).filter(|load| !load.condition.is_ejected()).count(),
         known: tier.targets.len(),
     };
     let entropy = decision.affinity.as_ref().map_or(tie_break.entropy, |affinity| affinity.hash);
@@ -240,9 +237,9 @@ fn choose_from_tables(
 fn loads(decision: &RouteDecision, tier: &Tier, load: &dyn Fn(&Target) -> Load) -> Vec<Load> {
     let mut loads: Vec<Load> = tier.targets.iter().map(load).collect();
     let least = decision.policy.outlier.as_ref().map_or(0, |outlier| outlier.min_health_percent as usize);
-    let healthy = loads.iter().filter(|load| !load.outlier_ejected).count();
+    let healthy = loads.iter().filter(|load| !load.condition.is_ejected()).count();
     if healthy * 100 < least * loads.len() {
-        loads.iter_mut().for_each(|load| load.outlier_ejected = false);
+        loads.iter_mut().for_each(|load| load.condition = load.condition.readmitted());
     }
     loads
 }
@@ -316,8 +313,8 @@ fn by_balancer(
 /// Returns the target with fewer requests per weight. A target must not win by failing quickly, and a silent target
 /// loses against one with any share of errors.
 fn less_busy(one: WeightedTarget, two: WeightedTarget) -> WeightedTarget {
-    let is_one = if one.load.silent != two.load.silent {
-        two.load.silent
+    let is_one = if one.load.condition.is_silent() != two.load.condition.is_silent() {
+        two.load.condition.is_silent()
     } else if one.load.is_failing() || two.load.is_failing() {
         let least = one.weight.min(two.weight).max(1) as f32;
         let cost = |it: WeightedTarget| it.load.cost(it.weight as f32 / least);

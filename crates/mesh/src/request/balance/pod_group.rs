@@ -46,10 +46,10 @@ impl ShunnedPods {
     ) -> Self {
         let count = count.max(known.len());
         let mut troubled: Vec<_> =
-            known.filter(|(_, load)| load.class() > 0 || load.is_failing() || load.silent).collect();
-        let ejected = troubled.iter().filter(|(_, load)| load.outlier_ejected).count();
+            known.filter(|(_, load)| load.class() > 0 || load.is_failing() || load.condition.is_silent()).collect();
+        let ejected = troubled.iter().filter(|(_, load)| load.condition.is_ejected()).count();
         if (count - ejected) * 100 < min_health_percent * count {
-            troubled.iter_mut().for_each(|(_, load)| load.outlier_ejected = false);
+            troubled.iter_mut().for_each(|(_, load)| load.condition = load.condition.readmitted());
         }
 
         let best = best_pod(troubled.iter().map(|(_, load)| *load), count).class();
@@ -59,8 +59,8 @@ impl ShunnedPods {
         Self {
             avoided: names(&|load| load.class() > 0),
             excluded: names(&|load| load.class() > best),
-            failing: names(&|load| load.is_failing() || load.silent),
-            silent: names(&|load| load.silent),
+            failing: names(&|load| load.is_failing() || load.condition.is_silent()),
+            silent: names(&|load| load.condition.is_silent()),
         }
     }
 
@@ -89,6 +89,7 @@ impl ShunnedPods {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::request::{Condition, Fault};
 
     #[test]
     fn a_dial_is_steered_to_an_unknown_pod_and_then_to_the_picked_one() {
@@ -101,13 +102,17 @@ mod tests {
     #[test]
     fn a_silent_pod_is_spared_although_all_others_fail() {
         let failing = Load { error_share: 1.0, ..Load::default() };
-        let pods = [("a", failing), ("b", Load { silent: true, ..Load::default() }), ("c", failing)];
+        let pods = [
+            ("a", failing),
+            ("b", Load { condition: Condition::Failing(Fault::Slow), ..Load::default() }),
+            ("c", failing),
+        ];
         assert_eq!(ShunnedPods::of(pods.into_iter(), 3, 0).spared(3), ["b"]);
     }
 
     #[test]
     fn a_pod_is_excluded_only_while_the_group_may_have_a_better_one() {
-        let ejected = Load { outlier_ejected: true, ..Load::default() };
+        let ejected = Load { condition: Condition::Ejected(None), ..Load::default() };
         let tried = Load { tried: true, ..Load::default() };
         let excluded =
             |count, percent| ShunnedPods::of([("a", ejected), ("b", tried)].into_iter(), count, percent).excluded;

@@ -3,34 +3,26 @@
 //! Tiers know only readiness. Without this check, failover, a weight or an evacuation would keep sending requests to
 //! such a cluster.
 
-use std::time::Instant;
-
-use crate::request::balance::health::Health;
+use crate::request::balance::condition::Condition;
 use crate::request::route::{RouteDecision, RouteOutcome, Target};
 
-/// Whether to skip a remote target that serves nothing, in favour of another cluster of the decision. `health` returns
-/// what is known about a target.
+/// Whether to skip a remote target that serves nothing, in favour of another cluster of the decision.
 ///
 /// Sessions stay where their state is. A drained or evacuated cluster takes over only once requests have been lost.
-pub fn passes_over(
-    decision: &RouteDecision,
-    target: &Target,
-    health: &dyn Fn(&Target) -> Health,
-    now: Instant,
-) -> bool {
+pub fn passes_over(decision: &RouteDecision, target: &Target, condition: &dyn Fn(&Target) -> Condition) -> bool {
     let (RouteOutcome::Forward { tiers }, Some(routing)) = (&decision.outcome, &decision.cross_cluster) else {
         return false;
     };
 
-    let own = health(target);
-    if target.cluster().is_none() || decision.is_sticky() || !own.serves_nothing(now) {
+    let own = condition(target);
+    if target.cluster().is_none() || decision.is_sticky() || !own.serves_nothing() {
         return false;
     }
 
-    let eligible_tiers = if own.fails_everything(now) { tiers.len() } else { routing.regular_tiers };
+    let eligible_tiers = if own.fails_everything() { tiers.len() } else { routing.regular_tiers };
     let is_better = |other: &Target| {
-        let health = health(other);
-        !health.serves_nothing(now) && !health.is_backing_off(now)
+        let other = condition(other);
+        !other.serves_nothing() && other.obstacle().is_none() && !other.is_ejected()
     };
     let mut others = tiers.iter().take(eligible_tiers).flat_map(|tier| &tier.targets);
     others.any(|other| other.cluster() != target.cluster() && is_better(other))
@@ -38,8 +30,11 @@ pub fn passes_over(
 
 #[cfg(test)]
 mod tests {
+    use std::time::Instant;
+
     use super::*;
     use crate::fixture::{Mesh, cluster, decide};
+    use crate::request::{Health, Obstacle};
     use crate::timers::SILENT_MIN;
 
     #[test]
@@ -49,9 +44,10 @@ mod tests {
             let mut health = Health::default();
             (0..3).for_each(|_| health.record_request(start));
             health.active = active;
-            health
+            health.condition(start + SILENT_MIN)
         };
-        let well = Health::default();
+        let well = Condition::Good;
+        let cut_off = Condition::Avoided(Obstacle::NoPath);
         let waiting = unanswered(3);
         let given_up = unanswered(0);
         let both = || Mesh::east().local("api", 1).import("api", "west", 3);
@@ -62,6 +58,7 @@ mod tests {
             ("all are silent", both(), [given_up, given_up], false),
             ("it is the only one", both().not_ready("api"), [given_up, well], false),
             ("a third cluster", both().not_ready("api").import("api", "north", 1), [waiting, well], true),
+            ("it has no path", both().not_ready("api").import("api", "north", 1), [waiting, cut_off], false),
             ("long polls leave an evacuated cluster", both().evacuated(0), [waiting, well], false),
             ("lost requests return to it", both().evacuated(0), [given_up, well], true),
         ] {
@@ -70,8 +67,8 @@ mod tests {
             let is_west = |target: &Target| target.cluster() == Some(&cluster("west"));
             let west = tiers.iter().flat_map(|tier| &tier.targets).find(|it| is_west(it)).unwrap();
 
-            let health = |target: &Target| if is_west(target) { of_west } else { of_others };
-            assert_eq!(passes_over(&decision, west, &health, start + SILENT_MIN), expected, "{name}");
+            let condition = |target: &Target| if is_west(target) { of_west } else { of_others };
+            assert_eq!(passes_over(&decision, west, &condition), expected, "{name}");
         }
     }
 }

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use identity::KeyedSemaphore;
 use mesh::request::PODS_MAX;
-use mesh::transport::flows_per_connection;
+use mesh::transport::{Grade, flows_per_connection};
 use tokio_util::sync::CancellationToken;
 
 use super::dialer::{RemoteDialer, RemoteServers};
@@ -21,7 +21,7 @@ use crate::transport::pool::dial::RemoteKey;
 use crate::transport::pool::peer::PeerConnection;
 use crate::transport::pool::preconnect::PoolRequest;
 use crate::transport::pool::reuse::Exclusive;
-use crate::transport::pool::{Lease, LinkQuality, Policy, Pool};
+use crate::transport::pool::{Lease, Policy, Pool};
 
 /// How many flows are opened to one group of servers at once: 2,000 a second over a round trip of 100 ms, and a quarter of
 /// what a server's sidecar accepts from one gateway. The others queue.
@@ -137,7 +137,7 @@ impl RemoteFlows {
 
         // UDP flows need connections of their own for QUIC datagrams. With more pods, a pool would not reach them all.
         let may_pool = !key.udp && pods.count <= PODS_MAX;
-        let quality = may_pool.then(|| dialer.gateways.link_quality(&key.cluster));
+        let grade = may_pool.then(|| dialer.gateways.grade(&key.cluster));
         let share = async || {
             let request = PoolRequest { policy: Policy::NEAR_FLOWS, short_request: false, pods, ended };
             let leasing = self.shared.get_preconnected(key, &request, dial_avoiding);
@@ -145,8 +145,8 @@ impl RemoteFlows {
         };
 
         Ok(match flows_per_connection(self.open.get(key).active as usize) {
-            _ if quality == Some(LinkQuality::Near) => Held::Near(share().await?),
-            _ if quality == Some(LinkQuality::Clean) && self.shared.has_brief_flows(key) => Held::Clean(share().await?),
+            _ if grade == Some(Grade::Near) => Held::Near(share().await?),
+            _ if grade == Some(Grade::Clean) && self.shared.has_brief_flows(key) => Held::Clean(share().await?),
             ..=1 if may_pool && pods.pick.is_none() => {
                 Held::Exclusive(self.shared.get_exclusive(key, &pods, dial_avoiding).await?)
             }

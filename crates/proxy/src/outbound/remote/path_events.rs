@@ -78,12 +78,12 @@ mod tests {
         health.record_unreachable(&north);
         on_event("gateway-1", &event(false));
         assert!(affected.is_cancelled() && !unaffected.is_cancelled());
-        assert!(health.is_backing_off(&west));
+        assert!(health.condition(&west).obstacle().is_some());
         assert!(token_through("gateway-1").is_cancelled(), "its response came after the loss");
         let after = Instant::now() + Duration::from_nanos(1);
         assert!(!paths.down_token("gateway-1", "to-west", after).is_cancelled(), "requested after the loss");
         on_event("gateway-1", &event(true));
-        assert!(!health.is_backing_off(&west) && health.is_backing_off(&north));
+        assert!(health.condition(&west).obstacle().is_none() && health.condition(&north).obstacle().is_some());
         assert!(!token_through("gateway-1").is_cancelled(), "it is back");
     }
 }

@@ -8,6 +8,7 @@ use http::header::{ACCEPT, CONTENT_LENGTH, CONTENT_TYPE};
 use http::{HeaderName, HeaderValue, request};
 use mesh::model::{Protocol, SpiffeId};
 use mesh::request::{Failure, RouteDecision, Target};
+use mesh::transport::Grade;
 
 use super::outgoing::OutgoingRequest;
 use crate::error::UpstreamError;
@@ -25,7 +26,7 @@ use crate::transport::pool::local::LocalKey;
 use crate::transport::pool::origin::DialTarget;
 use crate::transport::pool::peer::PeerConnection;
 use crate::transport::pool::preconnect::PoolRequest;
-use crate::transport::pool::{Lease, LinkQuality, PodChoice, Policy};
+use crate::transport::pool::{Lease, PodChoice, Policy};
 
 /// A connection on which one request may be sent.
 pub(crate) enum Upstream {
@@ -135,10 +136,10 @@ impl Engine {
         let of_tcp = || pool.keep_alive.as_ref().and_then(Pings::for_tcp_keep_alive);
         // By default there are none: requests outlive short outages, and the gateways watch the path.
         let pings = pool.http2_keep_alive.map(Pings::from).or_else(of_tcp);
-        let (policy, short_request) = match self.remote_dialer.gateways.link_quality(&key.cluster) {
-            LinkQuality::Near => (Policy::NEAR.within(pool), true),
-            LinkQuality::Clean => (Policy::CLEAN.within(pool), is_short_request(outgoing.head)),
-            LinkQuality::Lossy => (Policy::REMOTE.within(pool), is_short_request(outgoing.head)),
+        let (policy, short_request) = match self.remote_dialer.gateways.grade(&key.cluster) {
+            Grade::Near => (Policy::NEAR.within(pool), true),
+            Grade::Clean => (Policy::CLEAN.within(pool), is_short_request(outgoing.head)),
+            Grade::Lossy | Grade::Bad => (Policy::REMOTE.within(pool), is_short_request(outgoing.head)),
         };
 
         let shunned = &attempts.shunned_pods(chosen);

@@ -11,15 +11,16 @@ use std::sync::{Arc, OnceLock};
 use http::Response;
 use mesh::model::{ClusterName, Denial};
 use mesh::request::{
-    Answer, Attempt, Blame, ClientChoice, ClusterLoss, Culprit, Decline, Detour, FailedAttempt, Failure,
+    Answer, Attempt, Blame, ClientChoice, ClusterLoss, ClusterReach, Culprit, Decline, Detour, FailedAttempt, Failure,
     NoHealthyUpstream, Outcome, PODS_TRIED_MAX, Pick, RetryDecision, RouteDecision, RouteOutcome, Target, TieBreak,
     Tier, UpstreamWait,
 };
 use tokio::time::Instant;
 
 use super::destinations::{Destination, OutlierContext};
+use super::judge::Judge;
 use super::outcome::{ClientWatch, DeferredOutcome, awaits_grpc_trailers, status_of};
-use super::spillover::{ClusterOrder, HealthView};
+use super::spillover::ClusterOrder;
 use crate::error::{UpstreamError, flag};
 use crate::http::body::{Body, UploadWatch};
 use crate::outbound::{Engine, TargetKey};
@@ -110,18 +111,8 @@ impl<'a> Attempts<'a> {
         let destination = engine.destinations.of(decision);
         let keys = targets(decision).filter_map(|target| TargetKey::of(decision, target));
         destination.track_new_endpoints(decision, keys);
-        let ClusterOrder { deprioritized_tiers, returning } = {
-            let is_healthy = engine.is_healthy(decision, &destination);
-            let may_probe_after_ejection = engine.may_probe_after_backoff(decision, &destination);
-            destination.spillover.cluster_order(
-                decision,
-                &HealthView {
-                    is_healthy: &is_healthy,
-                    may_probe_after_ejection: &may_probe_after_ejection,
-                    view: &|| engine.view(),
-                },
-            )
-        };
+        let ClusterOrder { deprioritized_tiers, returning } =
+            destination.spillover.cluster_order(Judge { engine, decision, destination: &destination });
         Self {
             engine,
             decision,
@@ -337,8 +328,8 @@ impl<'a> Attempts<'a> {
         let Some(cluster) = target.cluster().filter(|_| error.denial == Some(Denial::ClusterUnreachable)) else {
             return ClusterLoss::None;
         };
-        let lost = self.engine.remote_dialer.gateways.lost_clusters();
-        ClusterLoss::of(&self.engine.view(), self.current(), cluster, &|name| lost.contains(name))
+        let reach = |cluster: &ClusterName| self.engine.remote_dialer.gateways.reach(cluster);
+        ClusterLoss::of(&self.engine.view(), self.current(), cluster, &|it| reach(it) == ClusterReach::Lost)
     }
 
     /// Whether to try again after a failure. A target that could not be connected to is put in backoff.
@@ -437,37 +428,6 @@ impl<'a> Attempts<'a> {
             tokio::time::sleep(least + pause.max(policy.backoff).mul_f64(rand::random::<f64>())).await;
         }
         Ok(())
-    }
-}
-
-impl Engine {
-    /// Returns a check whether a target is healthy.
-    pub(crate) fn is_healthy<'a>(
-        &'a self,
-        decision: &'a RouteDecision,
-        destination: &'a Destination,
-    ) -> impl Fn(&Target) -> bool + 'a {
-        |target| {
-            let key = TargetKey::of(decision, target);
-            // After a backoff a target counts as healthy only once it has succeeded.
-            key.is_some_and(|key| !self.health.has_outage(&key) && !destination.is_ejected(decision, &key))
-        }
-    }
-
-    /// Returns a check whether a target's backoff is over and it has not been tried since.
-    fn may_probe_after_backoff<'a>(
-        &'a self,
-        decision: &'a RouteDecision,
-        destination: &'a Destination,
-    ) -> impl Fn(&Target) -> bool + 'a {
-        |target| {
-            let key = TargetKey::of(decision, target);
-            key.is_some_and(|key| {
-                self.health.has_outage(&key)
-                    && !self.health.is_backing_off(&key)
-                    && !destination.is_ejected(decision, &key)
-            })
-        }
     }
 }
 

@@ -5,14 +5,15 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use admin_api::proxy::Spill;
-use mesh::model::{ClusterName, View};
+use mesh::model::ClusterName;
 use mesh::request::{
-    ClusterWarmup, CrossClusterRouting, Decline, DetourAccount, LocalHealth, LocalShare, RouteDecision, RouteOutcome,
-    SpillBudget, SpilloverDecision, Target,
+    ClusterWarmup, Condition, CrossClusterRouting, Decline, DetourAccount, LocalHealth, LocalShare, RouteDecision,
+    RouteOutcome, SpillBudget, SpilloverDecision, Target,
 };
 use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
+use super::judge::Judge;
 use crate::http::decline::DeclineTokens;
 
 /// How long the health of the local endpoints is cached.
@@ -42,16 +43,6 @@ pub(crate) struct ClusterOrder {
     pub(crate) deprioritized_tiers: usize,
     /// See [`ClusterWarmup::returning`].
     pub(crate) returning: Vec<(Option<ClusterName>, bool)>,
-}
-
-/// The health of targets, as this proxy observes it.
-pub(crate) struct HealthView<'a> {
-    /// Whether a target is healthy.
-    pub(crate) is_healthy: &'a dyn Fn(&Target) -> bool,
-    /// Whether a target may have recovered, so that one request probes it.
-    pub(crate) may_probe_after_ejection: &'a dyn Fn(&Target) -> bool,
-    /// The newest view, which has the drains.
-    pub(crate) view: &'a dyn Fn() -> Arc<View>,
 }
 
 #[derive(Debug, Default)]
@@ -88,12 +79,9 @@ impl Spillover {
     }
 
     /// The health of the local cluster's part of a decision, and its share of the requests; `None` when nothing is divided by
-    /// health. `is_healthy` tells whether an endpoint is healthy.
-    pub(crate) fn local_health(
-        &self,
-        decision: &RouteDecision,
-        is_healthy: &dyn Fn(&Target) -> bool,
-    ) -> Option<(LocalHealth, f64)> {
+    /// health.
+    pub(crate) fn local_health(&self, judge: Judge<'_>) -> Option<(LocalHealth, f64)> {
+        let decision = judge.decision;
         let (Some(CrossClusterRouting { rules, local: Some(part), .. }), RouteOutcome::Forward { tiers }) =
             (&decision.cross_cluster, &decision.outcome)
         else {
@@ -108,24 +96,25 @@ impl Spillover {
             return Some((health, share));
         }
         let targets = tiers.iter().take(part.tiers).flat_map(|tier| &tier.targets);
-        let health =
-            LocalHealth { healthy: targets.filter(|target| is_healthy(target)).count(), known: part.endpoints };
+        let healthy = targets.filter(|target| judge.of(target, now.into_std()).is_reachable()).count();
+        let health = LocalHealth { healthy, known: part.endpoints };
         let share = local.share.observe(rules, health, now.into_std());
         local.cached = Some((now, decision.revision, health, share));
         Some((health, share))
     }
 
     /// Decides which clusters a new request or connection prefers.
-    pub(crate) fn cluster_order(&self, decision: &RouteDecision, health_view: &HealthView<'_>) -> ClusterOrder {
+    pub(crate) fn cluster_order(&self, judge: Judge<'_>) -> ClusterOrder {
+        let decision = judge.decision;
         let mut order = ClusterOrder::default();
         let Some(CrossClusterRouting { rules, local, .. }) = &decision.cross_cluster else { return order };
         // Requests with the same affinity stay together.
         let entropy = decision.affinity.as_ref().map_or_else(rand::random, |affinity| affinity.hash);
-        let local_health = self.local_health(decision, health_view.is_healthy);
+        let local_health = self.local_health(judge);
         // Without requests nobody would notice that an endpoint has recovered. A failed probe costs a retry elsewhere.
         if let Some((part, (health, share))) = local.zip(local_health)
             && mesh::request::decide_spillover(rules, share, health, entropy) == SpilloverDecision::Spill
-            && !self.probes_local(decision, part.tiers, health_view)
+            && !self.probes_local(judge, part.tiers)
         {
             order.deprioritized_tiers = part.tiers;
         }
@@ -135,8 +124,8 @@ impl Spillover {
             if warmup.observed_at().is_none_or(|at| now - at >= HEALTH_TTL) {
                 // The local warm-up begins after `returnAfter`.
                 let is_back = local_health.is_none_or(|(_, share)| share > 0.0);
-                let is_healthy = |it: &Target| (is_back || it.cluster().is_some()) && (health_view.is_healthy)(it);
-                warmup.observe(&(health_view.view)(), decision, &is_healthy, now);
+                let is_healthy = |it: &Target| (is_back || it.cluster().is_some()) && judge.of(it, now).is_reachable();
+                warmup.observe(&judge.engine.view(), decision, &is_healthy, now);
             }
             order.returning = warmup.returning(decision, entropy, now);
         }
@@ -178,13 +167,13 @@ impl Spillover {
     }
 
     /// Whether this request probes the local endpoints.
-    fn probes_local(&self, decision: &RouteDecision, tiers: usize, health_view: &HealthView<'_>) -> bool {
-        let RouteOutcome::Forward { tiers: all } = &decision.outcome else { return false };
+    fn probes_local(&self, judge: Judge<'_>, tiers: usize) -> bool {
+        let RouteOutcome::Forward { tiers: all } = &judge.decision.outcome else { return false };
         let mut local = self.local.lock();
         let now = Instant::now();
         let is_due = local.last_probe.is_none_or(|tried| now.duration_since(tried) >= PROBE_INTERVAL);
         let mut targets = all.iter().take(tiers).flat_map(|tier| &tier.targets);
-        if !is_due || !targets.any(|target| (health_view.may_probe_after_ejection)(target)) {
+        if !is_due || !targets.any(|target| matches!(judge.of(target, now.into_std()), Condition::Unproven(_))) {
             return false;
         }
         local.last_probe = Some(now);

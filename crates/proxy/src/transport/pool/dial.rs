@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use identity::{Credentials, PeerPolicy};
 use mesh::model::{Denial, LocalGateway, SpiffeId, View};
+use mesh::request::ClusterReach;
 use mesh::timers::{DOUBTFUL_HEDGE_DELAY, GATEWAY_HEDGE_DELAY};
 use mesh::transport::{Framing, LaneSwitch, StallTimeouts};
 use tokio_util::sync::CancellationToken;
@@ -83,7 +84,7 @@ pub async fn remote(
         }
 
         let is_doubtful =
-            pending.last().is_some_and(|it| failures.is_in_doubt(it.gateway.hbone_address, cluster, service));
+            pending.last().is_some_and(|it| failures.is_unproven(it.gateway.hbone_address, cluster, service));
         let hedge_delay = if is_doubtful { DOUBTFUL_HEDGE_DELAY } else { GATEWAY_HEDGE_DELAY };
         let has_no_path = last.as_ref().is_some_and(|it| it.denial == Some(Denial::ClusterUnreachable));
         let (gateway, outcome) = tokio::select! {
@@ -91,7 +92,7 @@ pub async fn remote(
             () = tokio::time::sleep(hedge_delay), if left.len() > 0 || has_no_path => {
                 // If the cluster is lost, stop waiting for the pending gateways. A gateway that has connected to the
                 // cluster by now would report a path, and a frozen gateway must not hide the loss.
-                if left.len() == 0 && gateways.lost_clusters().contains(cluster) {
+                if left.len() == 0 && gateways.reach(cluster) == ClusterReach::Lost {
                     pending.drain(..).for_each(|it| failures.record_stall(it.gateway.hbone_address, cluster, service));
                 }
                 continue;

@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 
 use mesh::model::{ClusterName, ServiceName};
+use mesh::request::Condition;
 
 use crate::transport::health::HealthTable;
 
@@ -30,18 +31,19 @@ impl GatewayFailures {
         self.stalls.entry(&(gateway, cluster.clone(), service.clone())).lock().record_reached();
     }
 
-    pub(super) fn has_failed(&self, gateway: SocketAddr, cluster: &ClusterName) -> bool {
-        self.failures.is_backing_off(&(gateway, cluster.clone()))
+    /// The condition of a gateway for flows to a cluster.
+    pub(super) fn for_cluster(&self, gateway: SocketAddr, cluster: &ClusterName) -> Condition {
+        self.failures.condition(&(gateway, cluster.clone()))
     }
 
-    pub(super) fn has_stalled(&self, gateway: SocketAddr, cluster: &ClusterName, service: &ServiceName) -> bool {
-        self.stalls.is_backing_off(&(gateway, cluster.clone(), service.clone()))
+    /// What the stalls of one service's connections add to that.
+    pub(super) fn for_service(&self, gateway: SocketAddr, cluster: &ClusterName, service: &ServiceName) -> Condition {
+        self.stalls.condition(&(gateway, cluster.clone(), service.clone()))
     }
 
     /// Whether a gateway has failed or stalled, and forwarded no such flow since.
-    pub(super) fn is_in_doubt(&self, gateway: SocketAddr, cluster: &ClusterName, service: &ServiceName) -> bool {
-        self.failures.has_outage(&(gateway, cluster.clone()))
-            || self.stalls.has_outage(&(gateway, cluster.clone(), service.clone()))
+    pub(super) fn is_unproven(&self, gateway: SocketAddr, cluster: &ClusterName, service: &ServiceName) -> bool {
+        !self.for_cluster(gateway, cluster).max(self.for_service(gateway, cluster, service)).is_reachable()
     }
 }
 
@@ -58,12 +60,12 @@ mod tests {
         let west = ClusterName::new("west").unwrap();
         let services =
             ["frozen", "healthy"].map(|name| ServiceName::new(Namespace::new("shop").unwrap(), name).unwrap());
-        let in_doubt = || services.each_ref().map(|service| failures.is_in_doubt(gateway, &west, service));
+        let unproven = || services.each_ref().map(|service| failures.is_unproven(gateway, &west, service));
         failures.record_stall(gateway, &west, &services[0]);
-        assert_eq!(in_doubt(), [true, false]);
+        assert_eq!(unproven(), [true, false]);
         failures.record_failure(gateway, &west);
-        assert_eq!(in_doubt(), [true, true]);
+        assert_eq!(unproven(), [true, true]);
         failures.record_success(gateway, &west, &services[1]);
-        assert_eq!(in_doubt(), [true, false]);
+        assert_eq!(unproven(), [true, false]);
     }
 }

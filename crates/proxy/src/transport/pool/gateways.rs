@@ -12,7 +12,8 @@ use dial::{Chooser, Dialer};
 use http::{HeaderName, HeaderValue};
 use identity::{Credentials, KeyedSemaphore, PeerPolicy};
 use mesh::model::{ClusterName, LocalGateway, ServiceName, View};
-use mesh::transport::{BestPath, GatewayRank};
+use mesh::request::{ClusterReach, GatewayReport, cluster_reach};
+use mesh::transport::{BestPath, GatewayRank, Grade};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
@@ -20,7 +21,7 @@ use tokio_util::task::AbortOnDropHandle;
 use super::departures::Departures;
 use super::gateway_failures::GatewayFailures;
 use super::local::{self, LocalKey};
-use super::reported_paths::{LinkQuality, NearClusters, UsablePaths};
+use super::reported_paths::{ClusterLinks, UsablePaths};
 use super::tunnel_lease::{GatewayConnection, TunnelLease};
 use super::{Policy, Pool};
 use crate::error::UpstreamError;
@@ -57,7 +58,7 @@ pub struct Gateways {
     dialer: Dialer,
     pub(super) view: CurrentView,
     on_path_event: OnPathEvent,
-    near: NearClusters,
+    links: ClusterLinks,
     /// Notifies subscribers whenever a gateway lists its lost clusters, or its reports end.
     loss_reports: watch::Sender<()>,
     /// Where lanes are charged.
@@ -87,7 +88,7 @@ impl Gateways {
             dialer,
             view,
             on_path_event,
-            near: NearClusters::default(),
+            links: ClusterLinks::default(),
             loss_reports: watch::Sender::default(),
             following: Arc::default(),
             shares: Shares::default(),
@@ -126,34 +127,44 @@ impl Gateways {
         })
     }
 
-    /// Returns the quality of the paths to a cluster, which decides what traffic may share inner connections.
-    pub fn link_quality(&self, cluster: &ClusterName) -> LinkQuality {
-        self.near.quality(cluster.as_str())
+    /// The grade of the worst link to a cluster, which decides what traffic may share inner connections.
+    pub fn grade(&self, cluster: &ClusterName) -> Grade {
+        self.links.grade(cluster.as_str())
     }
 
     /// The shortest round trip that the connected gateways report for a cluster.
     pub(crate) fn round_trip(&self, cluster: &ClusterName) -> Option<Duration> {
-        self.near.round_trip(cluster.as_str())
+        self.links.round_trip(cluster.as_str())
+    }
+
+    /// The verdict on a cluster.
+    pub(crate) fn reach(&self, cluster: &ClusterName) -> ClusterReach {
+        // Each request asks, and nearly always needs no more than this.
+        if self.links.has_path(cluster.as_str()) {
+            return ClusterReach::Reachable;
+        }
+
+        let is_relayed = (self.view)().clusters.get(cluster).is_some_and(|it| !it.peering.reach.relays().is_empty());
+        cluster_reach(&self.reports_on(cluster), is_relayed)
+    }
+
+    fn reports_on(&self, cluster: &ClusterName) -> Vec<GatewayReport> {
+        let mut reports = Vec::new();
+        self.pool.for_each(|_, connection, _| reports.push(connection.paths.on(cluster.as_str())));
+        reports
     }
 
     /// Whether a connected gateway has a usable path to a cluster. `None` if no gateway is connected.
     pub(crate) fn has_path(&self, cluster: &ClusterName) -> Option<bool> {
-        let mut has_path = None;
-        self.pool.for_each(|_, connection, _| {
-            has_path = has_path.max(Some(connection.paths.best(cluster.as_str()) != BestPath::Down));
-        });
-        has_path
+        self.reports_on(cluster).iter().map(|it| it.best_path != BestPath::Down).max()
     }
 
-    /// Returns the clusters that every connected gateway reports as lost. Silent gateways are ignored. The gateways
-    /// must agree, because a single gateway may have a broken link.
+    /// Returns the clusters that are [lost](ClusterReach::Lost).
     pub fn lost_clusters(&self) -> BTreeSet<ClusterName> {
-        let mut lost: Option<BTreeSet<ClusterName>> = None;
-        self.pool.for_each(|_, connection, _| {
-            let Some(own) = connection.paths.lost() else { return };
-            lost = Some(lost.take().map_or_else(|| own.clone(), |others| &others & &own));
-        });
-        lost.unwrap_or_default()
+        let mut named = BTreeSet::new();
+        self.pool.for_each(|_, connection, _| named.extend(connection.paths.named_as_lost()));
+        named.retain(|cluster| self.reach(cluster) == ClusterReach::Lost);
+        named
     }
 
     /// Returns a receiver that is notified whenever [`Self::lost_clusters`] may have changed.
@@ -179,15 +190,15 @@ impl Gateways {
     pub fn order(&self, view: &View, cluster: &ClusterName, service: &ServiceName) -> Vec<Arc<LocalGateway>> {
         let mut best_paths = BTreeMap::new();
         self.pool.for_each(|address, connection, _| {
-            best_paths.insert(*address, connection.paths.best(cluster.as_str()));
+            best_paths.insert(*address, connection.paths.on(cluster.as_str()).best_path);
         });
         let mut gateways: Vec<_> = view.gateways.values().cloned().collect();
         gateways.sort_by_cached_key(|gateway| {
             let address = gateway.hbone_address;
             let rank = GatewayRank {
                 best_path: best_paths.get(&address).copied().unwrap_or_default(),
-                has_failed: self.failures.has_failed(address, cluster),
-                has_stalled: self.failures.has_stalled(address, cluster, service),
+                has_failed: self.failures.for_cluster(address, cluster).obstacle().is_some(),
+                has_stalled: self.failures.for_service(address, cluster, service).obstacle().is_some(),
                 flows: self.load.get(&address).active,
             };
             (rank, rand::random::<u32>())
@@ -222,7 +233,7 @@ impl Gateways {
     ) -> Arc<Watchdog> {
         let failures = self.failures.clone();
         Watchdog::new(round_trip, Arc::clone(&self.watched), move || {
-            if !failures.has_stalled(gateway.hbone_address, &cluster, &service) {
+            if failures.for_service(gateway.hbone_address, &cluster, &service).obstacle().is_none() {
                 tracing::warn!(gateway = gateway.name, %cluster, %service, "a connection to another cluster has stalled; hint: run `hubctl check`");
             }
             failures.record_stall(gateway.hbone_address, &cluster, &service);
@@ -242,7 +253,7 @@ impl Gateways {
         let own_address = connection.own_address;
 
         let (watched, name, on_path_event) = (hbone.clone(), gateway.name.clone(), self.on_path_event.clone());
-        let paths = UsablePaths::new(self.near.clone());
+        let paths = UsablePaths::new(self.links.clone());
         let reported = paths.reported.clone();
         let departures = Departures::default();
         let announced = departures.clone();

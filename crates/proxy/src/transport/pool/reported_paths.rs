@@ -1,81 +1,76 @@
 //! What the local gateways report about their usable paths: the state of each path, and the clusters to which all paths
 //! are near or clean.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
 use api::tunnel::PathEvent;
 use foldhash::fast::RandomState;
 use mesh::model::ClusterName;
-use mesh::transport::BestPath;
+use mesh::request::GatewayReport;
+use mesh::transport::{BestPath, Grade};
 use parking_lot::{Mutex, MutexGuard};
 
-/// Counts the usable paths to each cluster; clones share the counts.
+/// The paths that take new flows, of all gateways and by cluster; clones share them.
 #[derive(Clone, Default)]
-pub(super) struct NearClusters(Arc<Mutex<HashMap<String, PathCounts, RandomState>>>);
+pub(super) struct ClusterLinks(Arc<Mutex<HashMap<String, Vec<ReportedLink>, RandomState>>>);
 
-#[derive(Default)]
-struct PathCounts {
-    usable: usize,
-    near: usize,
-    clean: usize,
-    round_trips_ms: Vec<u32>,
-}
-
-/// The quality of the paths to a cluster, which decides what traffic may share an inner connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum LinkQuality {
-    /// The paths are short and lose few packets. Requests and TCP flows share connections.
-    Near,
-    /// The paths lose almost no packets. Requests share connections, and so do brief TCP flows.
-    Clean,
-    /// The paths are not good enough for sharing. This value also applies before a gateway has reported on the paths,
-    /// and if a gateway allows no sharing.
-    Lossy,
+struct ReportedLink {
+    grade: Grade,
+    round_trip_ms: Option<u32>,
 }
 
-impl NearClusters {
-    /// Returns the quality of the worst path to a cluster, because a gateway may put a flow on any of its paths.
-    pub(super) fn quality(&self, cluster: &str) -> LinkQuality {
-        match self.counts().get(cluster) {
-            Some(paths) if paths.near == paths.usable => LinkQuality::Near,
-            Some(paths) if paths.clean == paths.usable => LinkQuality::Clean,
-            Some(_) | None => LinkQuality::Lossy,
-        }
+impl ReportedLink {
+    /// `None` if the path gets no new flows.
+    fn of(path: &PathEvent) -> Option<Self> {
+        (!path.superseded).then(|| Self { grade: grade_of(path), round_trip_ms: path.round_trip_ms })
+    }
+}
+
+fn grade_of(path: &PathEvent) -> Grade {
+    match path {
+        PathEvent { lossy: true, .. } => Grade::Bad,
+        PathEvent { near: true, .. } => Grade::Near,
+        PathEvent { clean: true, .. } => Grade::Clean,
+        PathEvent { .. } => Grade::Lossy,
+    }
+}
+
+impl ClusterLinks {
+    /// Returns the grade of the worst path to a cluster, because a gateway may put a flow on any of its paths.
+    pub(super) fn grade(&self, cluster: &str) -> Grade {
+        self.links().get(cluster).into_iter().flatten().map(|it| it.grade).max().unwrap_or(Grade::Lossy)
     }
 
     pub(super) fn round_trip(&self, cluster: &str) -> Option<Duration> {
-        self.counts().get(cluster)?.round_trips_ms.iter().min().map(|ms| Duration::from_millis((*ms).into()))
+        let least = self.links().get(cluster)?.iter().filter_map(|it| it.round_trip_ms).min()?;
+        Some(Duration::from_millis(least.into()))
+    }
+
+    pub(super) fn has_path(&self, cluster: &str) -> bool {
+        self.links().contains_key(cluster)
     }
 
     fn add(&self, path: &PathEvent) {
-        if path.superseded {
-            return;
+        if let Some(link) = ReportedLink::of(path) {
+            self.links().entry(path.cluster.clone()).or_default().push(link);
         }
-        let mut clusters = self.counts();
-        let paths = clusters.entry(path.cluster.clone()).or_default();
-        paths.usable += 1;
-        paths.round_trips_ms.extend(path.round_trip_ms);
-        paths.near += usize::from(path.near);
-        paths.clean += usize::from(path.near || path.clean);
     }
 
     fn remove(&self, path: &PathEvent) {
-        let mut clusters = self.counts();
-        let Some(paths) = clusters.get_mut(&path.cluster).filter(|_| !path.superseded) else { return };
-        paths.usable -= 1;
-        paths.near -= usize::from(path.near);
-        paths.clean -= usize::from(path.near || path.clean);
-        if let Some(index) = paths.round_trips_ms.iter().position(|it| Some(*it) == path.round_trip_ms) {
-            paths.round_trips_ms.swap_remove(index);
+        let mut clusters = self.links();
+        let Some(links) = clusters.get_mut(&path.cluster) else { return };
+        if let Some(index) = links.iter().position(|it| Some(*it) == ReportedLink::of(path)) {
+            links.swap_remove(index);
         }
-        if paths.usable == 0 {
+        if links.is_empty() {
             clusters.remove(&path.cluster);
         }
     }
 
-    fn counts(&self) -> MutexGuard<'_, HashMap<String, PathCounts, RandomState>> {
+    fn links(&self) -> MutexGuard<'_, HashMap<String, Vec<ReportedLink>, RandomState>> {
         self.0.lock()
     }
 }
@@ -104,25 +99,24 @@ impl ReportedPaths {
         self.reports().usable.get(path).is_some_and(|it| it.lossy)
     }
 
-    /// The best path to a cluster. A gateway that has reported nothing is worth a try.
-    pub(super) fn best(&self, cluster: &str) -> BestPath {
+    /// What the gateway reports about a cluster. A gateway that has reported nothing is worth a try.
+    pub(super) fn on(&self, cluster: &str) -> GatewayReport {
         let reports = self.reports();
-        match reports.usable.values().filter(|it| it.cluster == cluster).map(|it| it.lossy).min() {
-            Some(true) => BestPath::Lossy,
+        let best_grade = reports.usable.values().filter(|it| it.cluster == cluster).map(grade_of).min();
+        let best_path = match best_grade {
+            Some(Grade::Bad) => BestPath::Lossy,
             None if reports.has_reported => BestPath::Down,
-            Some(false) | None => BestPath::Good,
-        }
+            Some(_) | None => BestPath::Good,
+        };
+
+        // The report of a path arrives sooner than the next list of lost clusters.
+        let is_lost = best_grade.is_none() && reports.lost.iter().any(|name| name == cluster);
+        GatewayReport { best_path, is_lost: (!reports.has_ended).then_some(is_lost) }
     }
 
-    /// Returns the clusters that the gateway reports as lost, or `None` if the gateway's reports have ended.
-    ///
-    /// A cluster with a usable path is left out, because the report of that path arrives sooner than the next list of
-    /// lost clusters.
-    pub(super) fn lost(&self) -> Option<BTreeSet<ClusterName>> {
-        let reports = self.reports();
-        let has_no_path = |name: &&String| reports.usable.values().all(|path| path.cluster != **name);
-        let lost = reports.lost.iter().filter(has_no_path).filter_map(|name| ClusterName::new(name).ok());
-        (!reports.has_ended).then(|| lost.collect())
+    /// The clusters of the gateway's last list.
+    pub(super) fn named_as_lost(&self) -> Vec<ClusterName> {
+        self.reports().lost.iter().filter_map(|name| ClusterName::new(name).ok()).collect()
     }
 
     fn reports(&self) -> MutexGuard<'_, Reports> {
@@ -132,12 +126,12 @@ impl ReportedPaths {
 
 /// The usable paths that one connection to a gateway has reported. They count for their clusters until it is dropped.
 pub(super) struct UsablePaths {
-    clusters: NearClusters,
+    clusters: ClusterLinks,
     pub(super) reported: ReportedPaths,
 }
 
 impl UsablePaths {
-    pub(super) fn new(clusters: NearClusters) -> Self {
+    pub(super) fn new(clusters: ClusterLinks) -> Self {
         Self { clusters, reported: ReportedPaths::default() }
     }
 
@@ -180,8 +174,8 @@ mod tests {
 
     #[test]
     fn a_gateway_is_as_good_as_its_best_path_and_loss_moves_a_connection_once() {
-        let mut paths = UsablePaths::new(NearClusters::default());
-        assert_eq!(paths.reported.best("west"), BestPath::Good);
+        let mut paths = UsablePaths::new(ClusterLinks::default());
+        assert_eq!(paths.reported.on("west").best_path, BestPath::Good);
         for (path, usable, lossy, best) in [
             ("a", false, false, BestPath::Down),
             ("a", true, true, BestPath::Lossy),
@@ -194,37 +188,37 @@ mod tests {
                 lossy,
                 ..PathEvent::default()
             });
-            assert_eq!(paths.reported.best("west"), best);
+            assert_eq!(paths.reported.on("west").best_path, best);
         }
         assert_eq!([false, true].map(|was_lossy| paths.reported.is_spoilt("a", was_lossy)), [true, false]);
     }
 
-    impl NearClusters {
+    impl ClusterLinks {
         fn contains(&self, cluster: &str) -> bool {
-            self.quality(cluster) == LinkQuality::Near
+            self.grade(cluster) == Grade::Near
         }
     }
 
     #[test]
     fn a_cluster_is_clean_while_all_its_paths_are_clean_or_near() {
-        let clusters = NearClusters::default();
+        let clusters = ClusterLinks::default();
         let mut paths = UsablePaths::new(clusters.clone());
 
         for (path, near, clean, expected) in [
-            ("a", true, false, LinkQuality::Near),
-            ("b", false, true, LinkQuality::Clean),
-            ("b", false, false, LinkQuality::Lossy),
-            ("b", false, true, LinkQuality::Clean),
+            ("a", true, false, Grade::Near),
+            ("b", false, true, Grade::Clean),
+            ("b", false, false, Grade::Lossy),
+            ("b", false, true, Grade::Clean),
         ] {
             let cluster = "west".into();
             paths.update(PathEvent { path: path.into(), cluster, usable: true, near, clean, ..PathEvent::default() });
-            assert_eq!(clusters.quality("west"), expected);
+            assert_eq!(clusters.grade("west"), expected);
         }
     }
 
     #[test]
     fn a_cluster_is_near_while_all_its_usable_paths_are() {
-        let clusters = NearClusters::default();
+        let clusters = ClusterLinks::default();
         let event = |path: &str, usable, near| PathEvent {
             path: path.into(),
             cluster: "west".into(),
@@ -256,6 +250,6 @@ mod tests {
         drop(other);
         assert!(clusters.contains("west"));
         drop(one);
-        assert!(clusters.counts().is_empty());
+        assert!(clusters.links().is_empty());
     }
 }

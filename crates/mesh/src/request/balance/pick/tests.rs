@@ -7,6 +7,8 @@ use crate::fixture::Mesh;
 use crate::model::{HashKey, HashTable, Host, Namespace, OutlierDetection, TrafficPolicy};
 use crate::request::{Affinity, RouteRequest, route};
 
+const AVOIDED: Condition = Condition::Avoided(crate::request::Obstacle::Unreachable);
+
 fn decision(local: u8, remote: u32) -> RouteDecision {
     let mut mesh = Mesh::east().local("reviews", local);
     if remote > 0 {
@@ -39,7 +41,7 @@ fn check(decision: &RouteDecision, states: &[(&str, Load)], expected: &[&str]) {
 
 #[test]
 fn another_cluster_is_used_only_when_no_local_target_is_left() {
-    let ejected = Load { backing_off: true, ..Load::default() };
+    let ejected = Load { condition: AVOIDED, ..Load::default() };
     let tried = Load { tried: true, ..Load::default() };
     let both = decision(2, 3);
     check(&both, &[], &["reviews-1", "reviews-2"]);
@@ -71,7 +73,7 @@ fn counts(decision: &RouteDecision, load: &dyn Fn(&Target) -> Load, turns: u64) 
 
 #[test]
 fn an_endpoint_that_outlier_detection_ejected_gets_nothing() {
-    let out = Load { outlier_ejected: true, ..Load::default() };
+    let out = Load { condition: Condition::Ejected(None), ..Load::default() };
     check(&decision(2, 3), &[("reviews-1", out)], &["reviews-2"]);
     check(&decision(1, 3), &[("reviews-1", out)], &["west"]);
     assert_eq!(pick(&decision(1, 0), &|_| out, 7), None);
@@ -94,7 +96,10 @@ fn a_locality_gets_the_load_that_its_healthy_endpoints_can_carry() {
     {
         let load = |target: &Target| {
             let index = all.iter().position(|known| known == target).unwrap();
-            Load { outlier_ejected: index % 10 >= healthy[index / 10], ..Load::default() }
+            Load {
+                condition: if index % 10 < healthy[index / 10] { Condition::Good } else { Condition::Ejected(None) },
+                ..Load::default()
+            }
         };
         let near = (0..2000_u64).filter(|entropy| pick(&decision, &load, *entropy).unwrap().tier == 0).count();
         assert!(near.abs_diff(percent * 20) <= 40, "{healthy:?}: {near} of 2000");
@@ -132,7 +137,7 @@ fn equal_hashes_get_the_same_endpoint_until_it_is_gone() {
         assert_eq!(first.len(), 1, "{first:?}");
         let gone = first.into_keys().next().unwrap();
         let load = |target: &Target| match target {
-            Target::Local { endpoint, .. } if *endpoint == gone => Load { backing_off: true, ..Load::default() },
+            Target::Local { endpoint, .. } if *endpoint == gone => Load { condition: AVOIDED, ..Load::default() },
             _ => Load::default(),
         };
         let second = counts(&decision, &load, 50);
@@ -185,7 +190,7 @@ fn the_load_of_unusable_targets_spreads_evenly() {
         let decision = with(4, |policy| policy.balancer = balancer.clone());
         let load = |target: &Target| {
             let is_odd = matches!(target, Target::Local { endpoint, .. } if endpoint.ends_with(['1', '3']));
-            Load { backing_off: is_odd, ..Load::default() }
+            Load { condition: if is_odd { AVOIDED } else { Condition::Good }, ..Load::default() }
         };
         let counts = counts(&decision, &load, 2000);
         assert!(counts.values().all(|count| count.abs_diff(1000) < 80), "{balancer:?}: {counts:?}");

@@ -32,7 +32,7 @@ fn met(view: &View, client: u8, gone: &str) -> BTreeSet<String> {
         other => panic!("{other:?}"),
     };
     let decision = decide(view, client);
-    let load = |target: &Target| Load { outlier_ejected: name(target) == gone, ..Load::default() };
+    let load = |target: &Target| Load { capped: name(target) == gone, ..Load::default() };
     let mix = |turn: u64| (turn + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
     (0..50).map(|turn| name(&pick(&decision, &load, mix(turn)).unwrap().target)).collect()
 }

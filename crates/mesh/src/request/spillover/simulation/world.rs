@@ -302,7 +302,7 @@ impl World {
             let may_leave = request.has_taken_detour || client.account.has_room();
             let has_room = target.cluster().is_none() || (may_leave && health.may_have_room(now, request.luck[2]));
             let tried = pods.into_iter().all(|pod| request.declined_by.contains(&pod));
-            Load { capped: !has_room || health.serves_nothing(now), tried, ..health.load(now) }
+            Load { capped: !has_room || health.condition(now).serves_nothing(), tried, ..health.load(now) }
         };
 
         let facts = DetourFacts {

@@ -146,7 +146,7 @@ impl Attempts<'_> {
             let load = self.load_of(target, now);
             let health = self.health_of(target);
             let is_open = target.cluster().is_none() || (may_leave && health.may_have_room(now, declined.draw));
-            Load { capped: load.capped || !is_open || health.serves_nothing(now), ..load }
+            Load { capped: load.capped || !is_open || load.condition.serves_nothing(), ..load }
         };
         let facts = DetourFacts {
             load: &load,

@@ -2,29 +2,15 @@
 
 use std::time::Instant;
 
-use mesh::request::{ClusterPaths, Health, Load, ShunnedPods, Target, TieBreak, best_pod, passes_over, pick_pod};
+use mesh::request::{Health, Load, Obstacle, ShunnedPods, Target, TieBreak, best_pod, passes_over, pick_pod};
 
 use super::Attempts;
 use super::selected::SelectedTarget;
-use crate::outbound::Engine;
 use crate::outbound::remote::dialer::RemoteServers;
 use crate::outbound::remote::group::{Pod, RemoteGroup};
 use crate::outbound::target_key::TargetKey;
+use crate::outbound::targets::judge::Judge;
 use crate::transport::pool::PodChoice;
-
-impl Engine {
-    /// Whether other targets are preferred because this one could not be reached. That lasts for its backoff, and then while
-    /// its cluster is [cut off](Health::is_cut_off).
-    pub(crate) fn is_avoided(&self, key: &TargetKey, health: &Health, now: Instant) -> bool {
-        let paths = || {
-            let cluster = key.cluster()?;
-            let is_relayed = !self.view().clusters.get(cluster)?.peering.reach.relays().is_empty();
-            Some(ClusterPaths { is_relayed, has_path: self.remote_dialer.gateways.has_path(cluster) })
-        };
-
-        health.is_backing_off(now) || health.is_cut_off(now, paths)
-    }
-}
 
 impl Attempts<'_> {
     /// A group is as usable as its best pod.
@@ -32,29 +18,38 @@ impl Attempts<'_> {
         let Some(key) = TargetKey::of(self.decision, target) else { return Load::default() };
         let (health, pod) =
             self.state_of_group(target, &key, now).unwrap_or_else(|| (self.engine.health.get(&key), Load::default()));
-        let own = self.load_of_endpoint(&key, &health, now);
-        let cluster = TargetKey::of_cluster(self.decision, target);
-        // A session falls back to the group when its pods fail, in case the export is out of date.
-        let follows_pods = cluster.is_none();
+        let own = self.judge().target(&key, &health, now);
+
+        let condition = match TargetKey::of_cluster(self.decision, target) {
+            None => own.with_best_pod(pod.condition),
+            // A session falls back to the group when its pods fail, in case the export is out of date.
+            Some(cluster) => {
+                let of_cluster = self.judge().target(&cluster, &self.engine.health.get(&cluster), now);
+                let own = if pod.condition.is_ejected() { own.with_best_pod(pod.condition) } else { own };
+                own.with_obstacle(of_cluster.obstacle())
+            }
+        };
+
         let returning = self.returning.iter().find(|(cluster, _)| cluster.as_ref() == target.cluster());
+        let is_spared = returning.is_some_and(|(_, is_spared)| *is_spared);
+        let is_passed_over = self.is_request && own.serves_nothing() && self.passes_over(target, now);
+        let obstacle = is_passed_over.then_some(Obstacle::ServesNothing).or(is_spared.then_some(Obstacle::WarmingUp));
+
         Load {
-            backing_off: own.backing_off
-                || returning.is_some_and(|(_, is_spared)| *is_spared)
-                || (pod.backing_off && follows_pods)
-                || (self.is_request && health.serves_nothing(now) && self.passes_over(target, now))
-                || self.engine.is_avoided(&key, &health, now)
-                || cluster.is_some_and(|it| self.engine.is_avoided(&it, &self.engine.health.get(&it), now)),
-            outlier_ejected: own.outlier_ejected || pod.outlier_ejected,
             tried: self.has_tried(target) || self.is_outside_pinned_tier(target),
             capped: (self.capped || self.must_stay_local) && target.cluster().is_some(),
             // The warm-up of a cluster replaces that of its targets.
             age: self.destination.age(self.decision, &key).filter(|_| returning.is_none()),
-            ..own
+            ..health.load_with(condition.with_obstacle(obstacle), now)
         }
     }
 
+    fn judge(&self) -> Judge<'_> {
+        Judge { engine: self.engine, decision: self.decision, destination: &self.destination }
+    }
+
     fn passes_over(&self, target: &Target, now: Instant) -> bool {
-        passes_over(self.current(), target, &|target| self.health_of(target), now)
+        passes_over(self.current(), target, &|target| self.judge().of(target, now))
     }
 
     /// Returns a copy of the health of a target, which is a local pod or a whole remote group.
@@ -62,20 +57,10 @@ impl Attempts<'_> {
         TargetKey::of(self.decision, target).map(|key| self.engine.health.get(&key)).unwrap_or_default()
     }
 
-    fn load_of_endpoint(&self, key: &TargetKey, health: &Health, now: Instant) -> Load {
-        let load = health.load(now);
-        Load {
-            backing_off: load.backing_off || (self.decision.protocol.is_udp() && health.is_refusing(now)),
-            outlier_ejected: self.destination.is_ejected(self.decision, key),
-            tried: self.tried.contains(key),
-            ..load
-        }
-    }
-
     fn load_of_pod(&self, pod: &Pod, now: Instant) -> Load {
         let health = *pod.health.lock();
-        let load = self.load_of_endpoint(&pod.key, &health, now);
-        Load { backing_off: load.backing_off || health.is_refusing(now), ..load }
+        let condition = self.judge().pod_of_group(&pod.key, &health, now);
+        Load { tried: self.tried.contains(&pod.key), ..health.load_with(condition, now) }
     }
 
     /// The health of a group, and its best pod. `None` for other targets.
@@ -86,7 +71,7 @@ impl Attempts<'_> {
         let pods = known.by_name.values().map(|pod| self.load_of_pod(pod, now));
         let best = best_pod(pods, known.count(target.pods(), now));
         // No request would find the pods that replace the ejected ones.
-        if best.outlier_ejected
+        if best.condition.is_ejected()
             && let Some(avoided) = known.begin_search(now)
         {
             let pods = PodChoice { count: target.pods(), shunned: &ShunnedPods::default(), pick: None };

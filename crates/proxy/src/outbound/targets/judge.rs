@@ -1,0 +1,51 @@
+//! Gathers the evidence on targets for [`condition`].
+
+use std::time::Instant;
+
+use mesh::request::{ClusterReach, Condition, Evidence, Health, RouteDecision, Target, condition};
+
+use super::destinations::Destination;
+use crate::outbound::Engine;
+use crate::outbound::target_key::TargetKey;
+
+impl Engine {
+    /// What is known about an upstream, whatever the call.
+    pub(crate) fn evidence<'a>(&self, key: &TargetKey, health: &'a Health) -> Evidence<'a> {
+        let cluster = key.cluster().map_or(ClusterReach::Reachable, |it| self.remote_dialer.gateways.reach(it));
+        Evidence { cluster, ..health.into() }
+    }
+}
+
+/// Judges the targets of one decision.
+#[derive(Clone, Copy)]
+pub(crate) struct Judge<'a> {
+    pub(crate) engine: &'a Engine,
+    pub(crate) decision: &'a RouteDecision,
+    pub(crate) destination: &'a Destination,
+}
+
+impl Judge<'_> {
+    /// The condition of a target when clusters are compared. Its pods and its refusals do not count then.
+    pub(crate) fn of(self, target: &Target, now: Instant) -> Condition {
+        let Some(key) = TargetKey::of(self.decision, target) else { return Condition::Good };
+        condition(Evidence { heeds_refusals: false, ..self.evidence(&key, &self.engine.health.get(&key)) }, now)
+    }
+
+    /// The condition of a target for the load balancer, apart from that of its pods.
+    pub(super) fn target(self, key: &TargetKey, health: &Health, now: Instant) -> Condition {
+        condition(self.evidence(key, health), now)
+    }
+
+    fn evidence<'h>(self, key: &TargetKey, health: &'h Health) -> Evidence<'h> {
+        Evidence {
+            is_ejected: self.destination.is_ejected(self.decision, key),
+            heeds_refusals: self.decision.protocol.is_udp(),
+            ..self.engine.evidence(key, health)
+        }
+    }
+
+    /// The condition of a pod, compared with the others of its group. They have the same cluster.
+    pub(super) fn pod_of_group(self, key: &TargetKey, health: &Health, now: Instant) -> Condition {
+        condition(Evidence { is_ejected: self.destination.is_ejected(self.decision, key), ..health.into() }, now)
+    }
+}
