@@ -168,6 +168,23 @@ impl Scenario {
         serde_json::from_str(&stdout).unwrap_or_else(|error| panic!("hubctl {args:?}: {error}: {stdout}"))
     }
 
+    /// Runs hubctl, which must report a failure with exit code 1, and returns its standard output.
+    pub async fn finds(&self, args: &[&str]) -> String {
+        let output = self.hubctl(args).await;
+        let (stdout, stderr) = texts(&output);
+        assert_eq!(output.status.code(), Some(1), "hubctl {args:?}: {stdout}\n{stderr}");
+        stdout
+    }
+
+    /// Returns what evacuating a cluster would do. The command must fail if a service would.
+    pub async fn forecast(&self, cluster: &str) -> Value {
+        let output = self.hubctl(&["drain", cluster, "--all", "--dry-run", "-o", "json"]).await;
+        let (stdout, stderr) = texts(&output);
+        let forecast: Value = serde_json::from_str(&stdout).unwrap_or_else(|error| panic!("{error}: {stdout}{stderr}"));
+        assert!(forecast["failing"] == serde_json::json!([]) || !output.status.success(), "{forecast:#}");
+        forecast
+    }
+
     /// Runs hubctl, which must fail, and returns its standard error.
     pub async fn fails(&self, args: &[&str]) -> String {
         let output = self.hubctl(args).await;

@@ -51,8 +51,6 @@ clusters:
   - {name: west, gateways: 1, workloads: [*chat, *feed, {name: web}]}
 ";
 
-const DRY_RUN: [&str; 6] = ["drain", "east", "--all", "--dry-run", "-o", "json"];
-
 fn ingress(scenario: &Scenario, cluster: &str, port: u16) -> SocketAddr {
     (scenario.fleet.cluster(cluster).unwrap().edges[0].ip, port).into()
 }
@@ -84,7 +82,7 @@ async fn a_site_fails_its_health_check_only_while_another_can_serve_its_routes()
     for cluster in ["east", "west"] {
         scenario.apply(cluster, INGRESS_TO_API).await;
     }
-    assert_eq!(scenario.json(&DRY_RUN).await["ingress"], json!([]));
+    assert_eq!(scenario.forecast("east").await["ingress"], json!([]));
 
     step("east is evacuated before its gateway has had a visitor");
     scenario.ok(&["drain", "east", "--all", "--over", "1s"]).await;
@@ -93,7 +91,7 @@ async fn a_site_fails_its_health_check_only_while_another_can_serve_its_routes()
     step("west loses its pod");
     set_readiness(&scenario, "west/api-1", Some(false)).await;
     until_serving(&scenario, "east", 200).await;
-    let obstacle = &scenario.json(&DRY_RUN).await["ingress"][0]["obstacle"];
+    let obstacle = &scenario.forecast("east").await["ingress"][0]["obstacle"];
     assert_eq!(obstacle, "no other available cluster exports a ready pod of default/api");
     set_readiness(&scenario, "west/api-1", Some(true)).await;
     until_serving(&scenario, "east", 503).await;
@@ -119,7 +117,7 @@ async fn a_site_fails_its_health_check_only_while_another_can_serve_its_routes()
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_dry_run_and_waiting_name_the_calls_that_have_no_other_relay() {
     let scenario = Scenario::up(RELAY).await;
-    let forecast = scenario.json(&DRY_RUN).await;
+    let forecast = scenario.forecast("east").await;
     assert_eq!(forecast["failing"], json!(["default/stock"]));
     assert_eq!(forecast["services"][0]["why"], "for callers in office: east is the only relay to factory");
     assert_eq!(forecast["relayFor"], json!(["factory", "office"]));
@@ -159,7 +157,7 @@ async fn the_dry_run_and_waiting_name_open_streams_and_a_cap() {
 
     let open = |service| json!({"caller": "east/default/web", "service": service, "count": 1});
     let both = json!([open("default/chat"), open("default/feed")]);
-    let forecast = scenario.json(&DRY_RUN).await;
+    let forecast = scenario.forecast("east").await;
     assert_eq!((&forecast["openStreams"], &forecast["incomplete"]), (&both, &json!([])));
     let capped = forecast["services"].as_array().unwrap().iter().find(|it| it["outcome"] == "stays").unwrap();
     assert!(capped["why"].as_str().unwrap().contains("cap.maxRequests"), "{forecast}");
@@ -202,7 +200,7 @@ async fn the_dry_run_and_waiting_name_open_streams_and_a_cap() {
     step("all have ended");
     drop((socket, messages, response, client));
     eventually("no stream is listed", TEST_TIMEOUT, async || {
-        let open = scenario.json(&DRY_RUN).await["openStreams"].take();
+        let open = scenario.forecast("east").await["openStreams"].take();
         (open == json!([])).then_some(()).ok_or(open.to_string())
     })
     .await;

@@ -93,8 +93,11 @@ impl CommandLine {
             tokio::time::timeout(Duration::from_secs(180), command.stdin(std::process::Stdio::null()).output());
         let output = output.await.unwrap_or_else(|_| panic!("hubctl {line} does not end")).expect("hubctl runs");
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+        // A dry run of a drain reports with its exit code that a service would fail; see the changelog.
+        let has_finding =
+            line.starts_with("drain") && line.contains("--dry-run") && text(&output.stdout).contains("fails");
         assert!(
-            output.status.success(),
+            output.status.code() == Some(has_finding.into()),
             "hubctl {line}: {}\n{}{}",
             output.status,
             text(&output.stdout),
@@ -212,7 +215,7 @@ fn released_commands_keep_their_flags() {
     let page = include_str!("../../../docs/reference/hubctl.md");
     let flags = |help: &str| {
         let options = help.lines().map(str::trim_start).filter(|line| line.starts_with('-'));
-        let words = options.flat_map(|line| line.split([' ', ',']).filter(|it| !it.is_empty()).take(2));
+        let words = options.flat_map(|line| line.split([' ', ',', '[']).filter(|it| !it.is_empty()).take(2));
         words.filter(|word| word.starts_with('-') && word.len() > 1).chain(["exists"]).map(str::to_owned).collect()
     };
     let sections = page.split("\n## ").skip(1).filter_map(|section| section.split_once('\n'));

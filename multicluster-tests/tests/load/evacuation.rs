@@ -116,13 +116,13 @@ async fn callers_and_visitors_leave_without_a_failure_and_return_if_nothing_else
 async fn a_dry_run_names_what_fails_and_waiting_names_who_remains() {
     let _machine = crate::MACHINE.lock().await;
     let scenario = Scenario::up(FLEET).await;
-    let forecast = scenario.json(&["drain", "east", "--all", "--dry-run", "-o", "json"]).await;
+    let forecast = scenario.forecast("east").await;
     let outcomes = forecast["services"].as_array().unwrap().iter().map(|it| json!([it["service"], it["outcome"]]));
     let expected = json!([["default/ledger", "fails"], ["default/cache", "stays"], ["default/api", "moves"]]);
     assert_eq!(Value::from_iter(outcomes), expected);
     assert!(!scenario.ok(&["clusters"]).await.contains("evacu"));
     scenario.apply("east", &INGRESS_TO_API.replace("clusterset", "cluster")).await;
-    let table = scenario.ok(&["drain", "east", "--dry-run"]).await;
+    let table = scenario.finds(&["drain", "east", "--dry-run"]).await;
     assert!(table.contains("default/site spec.http[0] leads to a Service that is not global"), "{table}");
 
     let ledger = API.replace("api", "ledger");

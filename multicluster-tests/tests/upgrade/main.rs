@@ -196,7 +196,7 @@ async fn the_dry_run_of_an_evacuation_is_complete_with_released_processes() {
 
     for process in ["west/reviews-1/sidecar", "east/agent"] {
         fleet.replace(process, Build::Released).await;
-        let said = fleet.hubctl(Build::Current, &["drain", "west", "--all", "--dry-run"]).await.unwrap();
-        assert!(!said.contains("incomplete"), "{process}: {said}");
+        let said = fleet.hubctl(Build::Current, &["drain", "west", "--all", "--dry-run"]).await.unwrap_err();
+        assert!(said.contains("default/reviews") && !said.contains("incomplete"), "{process}: {said}");
     }
 }

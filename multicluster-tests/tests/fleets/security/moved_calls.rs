@@ -204,12 +204,11 @@ async fn restrictions_hold_for_gateways_as_clients_and_as_servers() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_dry_run_and_the_analysis_name_the_callers_that_a_move_would_deny() {
     let scenario = Scenario::up(FLEET).await;
-    let dry_run = ["drain", "east", "--all", "--dry-run", "-o", "json"];
     let analysis = async || multicluster_tests::texts(&scenario.hubctl(&["analyze", "--all-clusters"]).await).0;
-    until("east imports api", async || scenario.json(&dry_run).await["failing"] == json!([])).await;
+    until("east imports api", async || scenario.forecast("east").await["failing"] == json!([])).await;
 
     apply_in_both(&scenario, &policy("ALLOW", "principals: [cluster.local/ns/default/sa/web]")).await;
-    let forecast = scenario.json(&dry_run).await;
+    let forecast = scenario.forecast("east").await;
     let denied = json!([{
         "service": "default/api",
         "cluster": "west",
@@ -218,14 +217,14 @@ async fn the_dry_run_and_the_analysis_name_the_callers_that_a_move_would_deny() 
         "callers": ["default/web"],
     }]);
     assert_eq!((&forecast["denied"], &forecast["failing"]), (&denied, &json!(["default/api"])), "{forecast:#}");
-    let table = scenario.ok(&dry_run[..4]).await;
+    let table = scenario.finds(&["drain", "east", "--all", "--dry-run"]).await;
     assert!(table.contains("for default/web in east: denied by") && !table.contains("moves"), "{table}");
     let findings = analysis().await;
     assert!(findings.contains("ISM0029") && findings.contains("the callers are default/web"), "{findings}");
 
     step("the policy allows web from every cluster");
     apply_in_both(&scenario, &policy("ALLOW", "serviceAccounts: [default/web]")).await;
-    let forecast = scenario.json(&dry_run).await;
+    let forecast = scenario.forecast("east").await;
     assert_eq!((&forecast["denied"], &forecast["unprotected"]), (&json!([]), &json!([])), "{forecast:#}");
     assert!(!analysis().await.contains("ISM0029"));
 

@@ -112,7 +112,7 @@ async fn a_revoked_cluster_is_evicted_so_that_later_members_do_not_trust_it() {
     scenario.ok(&["trust", "revoke", "spiffe://west.demo/ns/default/sa/gone"]).await;
     let other = Scenario::up("name: other\nmesh: demo\nhub: {nodes: 1}\nclusters: [{name: west}]").await;
     let refused = other.fails(&["trust", "revoke", "west", "--data", &east]).await;
-    assert!(refused.contains("another mesh"), "{refused}");
+    assert!(refused.contains("different meshes"), "{refused}");
     assert_eq!(members(&other).await, ["west"]);
     drop(other);
     scenario.ok(&["trust", "unrevoke", "west"]).await;
