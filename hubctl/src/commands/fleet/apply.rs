@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::sync::Arc;
 
 use anyhow::Result;
 use config::Finding;
@@ -38,7 +37,7 @@ pub(super) async fn apply(context: &Context, options: &Apply) -> Result<u8> {
     if !slices.wanted.is_empty() {
         parsed.extend(manifests::parse(&[generated])?);
     }
-    let installation = Installation::of_processes(Arc::new(fleet.clone()));
+    let installation = context.installation().await?;
     let found = new_findings(&installation, cluster, &parsed).await?;
     if !found.is_empty() {
         note(findings::render(found.iter().map(|finding| (&cluster.name, finding)), false).trim_end());
@@ -77,7 +76,7 @@ pub(super) async fn delete(context: &Context, options: &Manifests) -> Result<u8>
         }
     };
     print(context, &deleted)?;
-    acknowledge::wait(Installation::of_processes(Arc::new(fleet)).cluster(&options.cluster)?, &expected).await?;
+    acknowledge::wait(context.installation().await?.cluster(&options.cluster)?, &expected).await?;
     Ok(0)
 }
 
