@@ -37,7 +37,7 @@ pub(super) async fn apply(context: &Context, options: &Apply) -> Result<u8> {
     if !slices.wanted.is_empty() {
         parsed.extend(manifests::parse(&[generated])?);
     }
-    let installation = context.installation().await?;
+    let installation = Context::clusters_of(&fleet).await?;
     let found = new_findings(&installation, cluster, &parsed).await?;
     if !found.is_empty() {
         note(findings::render(found.iter().map(|finding| (&cluster.name, finding)), false).trim_end());
@@ -76,7 +76,7 @@ pub(super) async fn delete(context: &Context, options: &Manifests) -> Result<u8>
         }
     };
     print(context, &deleted)?;
-    acknowledge::wait(context.installation().await?.cluster(&options.cluster)?, &expected).await?;
+    acknowledge::wait(Context::clusters_of(&fleet).await?.cluster(&options.cluster)?, &expected).await?;
     Ok(0)
 }
 
