@@ -12,7 +12,9 @@ mod connection_slot;
 mod context;
 pub(crate) mod dial;
 mod drain;
+mod ended;
 mod holders;
+mod monitor;
 mod outcomes;
 mod peer;
 mod peers;
@@ -149,7 +151,7 @@ impl Paths {
             }
 
             let may_recover = self.peers.lock().iter().any(|(target, (peer, _))| {
-                target.cluster == requirements.pods.cluster && (peer.is_recovering(now) || peer.is_suspect(now))
+                target.cluster == requirements.pods.cluster && (peer.is_recovering(now) || peer.is_suspect())
             });
             let limit = match (may_recover, tried.is_empty()) {
                 (true, _) => FLOW_WAIT,

@@ -152,6 +152,10 @@ pub struct Accepted {
     /// In the reply to a probe: as in discovery.v1.Mesh.
     #[prost(uint64, optional, tag = "14")]
     pub tenure: ::core::option::Option<u64>,
+    /// In the reply to a probe over QUIC: the `ip:port` at which the replying gateway has received it. If the asking gateway
+    /// has dialled that, no load balancer stands between them.
+    #[prost(string, tag = "15")]
+    pub local_address: ::prost::alloc::string::String,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Denied {
@@ -200,6 +204,9 @@ pub struct PathEvent {
     /// The path loses so few packets that requests may share inner connections on it, however long it is.
     #[prost(bool, tag = "11")]
     pub clean: bool,
+    /// An answer on the path is overdue, so any other is better for now. Nothing is retried or reset for that.
+    #[prost(bool, tag = "12")]
+    pub in_doubt: bool,
 }
 /// The clusters to which a gateway has had no path for some time. It denies flows to them at once.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

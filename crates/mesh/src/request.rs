@@ -38,7 +38,7 @@ pub use balance::multiplexing::{
     select_connection, select_shared_connection, should_dial_ahead,
 };
 pub use balance::outlier::{Detector, EJECTION_MAX, Outcome, Outliers};
-pub use balance::pick::{HashRingLookup, Load, Pick, TieBreak, hash_ring, pick, pick_pod};
+pub use balance::pick::{HashRingLookup, Load, Pick, TieBreak, has_better_target, hash_ring, pick, pick_pod};
 pub use balance::pod_group::{PODS_MAX, PODS_TRIED_MAX, ShunnedPods, best_pod};
 pub use balance::session::{Session, default_session_name};
 pub(crate) use dns::ip_to_label;
@@ -73,7 +73,8 @@ pub use overload::udp_eviction::udp_flows_to_evict;
 pub use retry::blame::{Blame, Culprit, FailureFacts, Upload, UploadFailure, blame};
 pub use retry::decision::{Attempt, FailedAttempt, RETRY_BODY_MAX, RetryDecision, counts_as_attempt, retry};
 pub use retry::failure::{Failure, ResponseStatus, http_of_grpc};
-pub use retry::pod_client::{is_pod_unreachable, needs_silence};
+pub use retry::pod_client::is_pod_unreachable;
+pub use retry::postgres::{NO_ENCRYPTION, PostgresHello, cannot_connect_now};
 pub use retry::stale_target::{StaleTarget, pause_after_stale_target, propagation_time, skips_listed_pod};
 pub use retry::upstream_wait::{ClusterLoss, NoHealthyUpstream, UpstreamWait, wait_for_healthy_upstream};
 pub use route::{

@@ -4,28 +4,32 @@ use std::time::Duration;
 
 // Silence
 
-/// How often tunnels are checked, and inner connections while a ping is unanswered.
+/// The shortest time after which an answer is overdue.
+pub const OVERDUE_MIN: Duration = Duration::from_millis(100);
+/// What an answer may take beyond the round trip. QUIC delays an acknowledgement by up to 25 ms.
+pub const OVERDUE_SLACK: Duration = Duration::from_millis(40);
+/// New calls avoid a silent hop after this time or four round trips, whichever is longer.
+pub const DOUBT_WITHIN: Duration = Duration::from_millis(500);
+/// How often a tunnel that owes no answer is looked at, for its metrics and its routine probes.
+pub const HOUSEKEEPING: Duration = Duration::from_secs(1);
+/// The pause in a wait for something that announces no change.
 pub const TICK: Duration = Duration::from_millis(100);
-/// The same for the tunnels of idle sites. With hundreds of sites, their checks are most of the work.
-pub const IDLE_SITE_TICK: Duration = Duration::from_millis(250);
 /// How late a check may be. Beyond that, the process was stopped or had no CPU.
 pub const OBSERVATION_SLACK: Duration = Duration::from_millis(200);
-/// Interval between probes of a path that has streams, or that is ejected.
-pub const PROBE_IN_USE: Duration = Duration::from_millis(500);
-/// The same for a path whose packets keep arriving. The answer says whether the remote gateway drains.
+/// Interval between probes of a path that does not answer.
+pub const PROBE_UNANSWERED: Duration = Duration::from_millis(500);
+/// The same for a busy path. The answer has the loss of the other direction, and says whether the remote gateway drains.
 pub const PROBE_BUSY: Duration = Duration::from_secs(2);
 /// Interval between the probes of a gateway that only dials. A NAT that has forgotten its connection lets nothing in meanwhile.
 pub const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(2);
 /// Interval between packets on an idle tunnel of a gateway that only dials. They cost a quarter of the probes that they replace.
 pub const SITE_KEEP_ALIVE: Duration = Duration::from_millis(4500);
-/// A path without streams is probed when nothing has arrived for this long.
+/// A path is probed when it has answered nothing for this long.
 pub const PROBE_IDLE: Duration = Duration::from_secs(5);
-/// Interval between probes of a path without streams on which heartbeats or acknowledgements keep arriving.
+/// Interval between probes of a quiet path on which heartbeats or other answers keep arriving.
 pub const PROBE_IDLE_HEARD: Duration = Duration::from_secs(120);
 /// Interval between packets on an idle tunnel or lane. NATs may forget a silent flow after 30 s.
 pub const NAT_KEEP_ALIVE: Duration = Duration::from_secs(10);
-/// The shortest silence after which a tunnel is suspect, and TCP is dialled.
-pub const SUSPECT_MIN: Duration = Duration::from_millis(500);
 /// The shortest silence after which a tunnel or an inner connection gets no new streams.
 pub const EJECT_MIN: Duration = Duration::from_secs(1);
 /// How long a connection may be ejected before a second one is tried: its gateway may have been replaced.
@@ -138,18 +142,19 @@ mod tests {
     #[test]
     fn timers_that_depend_on_each_other_ascend() {
         let orders: &[(&str, &[Duration])] = &[
+            ("a pause of the process alone causes no doubt", &[OVERDUE_SLACK, OVERDUE_MIN, OBSERVATION_SLACK]),
+            ("a write, a probe and an alarm fit into half a second", &[3 * OVERDUE_MIN, DOUBT_WITHIN]),
             (
-                "a slow tick is no pause, and a pause no silence",
-                &[IDLE_SITE_TICK, TICK + OBSERVATION_SLACK, SUSPECT_MIN],
+                "a silence has ever larger effects",
+                &[2 * OVERDUE_MIN, EJECT_MIN, GONE_SILENCE, PARKED_MAX, LONG_SILENCE],
             ),
-            ("a silence has ever larger effects", &[SUSPECT_MIN, EJECT_MIN, GONE_SILENCE, PARKED_MAX, LONG_SILENCE]),
-            ("an ejected tunnel is probed before it is replaced", &[PROBE_IN_USE, REPLACE_AFTER]),
+            ("an ejected tunnel is probed before it is replaced", &[PROBE_UNANSWERED, REPLACE_AFTER]),
             ("a gateway that runs keeps its place", &[HEARTBEAT_INTERVAL, VACANT_SILENCE, HOLDER_WAIT]),
             ("a replaced instance ends its flows itself", &[HANDOVER_GRACE, HANDOVER_DEADLINE]),
-            ("probes keep a NAT open", &[HEARTBEAT_INTERVAL, PROBE_IDLE, NAT_KEEP_ALIVE]),
-            ("an idle site needs few probes", &[SITE_KEEP_ALIVE + IDLE_SITE_TICK, PROBE_IDLE, PROBE_IDLE_HEARD]),
+            ("probes keep a NAT open", &[HEARTBEAT_INTERVAL, PROBE_IDLE + HOUSEKEEPING, NAT_KEEP_ALIVE]),
+            ("an idle site needs few probes", &[SITE_KEEP_ALIVE + OVERDUE_MIN, PROBE_IDLE, PROBE_IDLE_HEARD]),
             ("the first flow waits for TCP", &[TCP_DELAY + TICK, FIRST_WAIT]),
-            ("a flow waits for an ejection", &[PROBE_IN_USE + EJECT_MIN + TCP_DELAY, FLOW_WAIT, RECOVERY_WAIT]),
+            ("a flow waits for an ejection", &[OVERDUE_MIN + EJECT_MIN + TCP_DELAY, FLOW_WAIT, RECOVERY_WAIT]),
             (
                 "a gateway tries another before its client does",
                 &[DOUBTFUL_HEDGE_DELAY, SLOW_ANSWER, GATEWAY_HEDGE_DELAY],
@@ -160,7 +165,7 @@ mod tests {
                 &[RECOVERY_WAIT, CONNECT_TIMEOUT, LOST_AFTER + TICK],
             ),
             ("a move can try a second gateway", &[SLOW_ANSWER, MOVE_TIMEOUT, PARKING_TIME / 2]),
-            ("a drain is known in time", &[PROBE_BUSY, PARKING_TIME]),
+            ("a drain is known in time", &[PROBE_BUSY + HOUSEKEEPING, PARKING_TIME]),
             ("repeated failures add up", &[BACKOFF_FIRST, SERIES_GAP, BACKOFF_LONGEST, FAILURE_MEMORY]),
             ("a failing pod is not forgotten", &[AFTER_ERROR, AFTER_ERRORS, POD_MEMORY]),
             ("a silent pod is not forgotten", &[SILENT_MIN, SILENCE_MEMORY, POD_MEMORY]),

@@ -104,6 +104,8 @@ pub struct UpstreamError {
     pub denial: Option<Denial>,
     /// The TLS alert with which the peer refused a flow.
     pub alert: Option<rustls::AlertDescription>,
+    /// Nothing has failed: the call has stopped waiting, because another target or connection is better now.
+    pub is_outdone: bool,
 }
 
 impl UpstreamError {
@@ -115,7 +117,13 @@ impl UpstreamError {
             message: message.into(),
             denial: None,
             alert: None,
+            is_outdone: false,
         }
+    }
+
+    /// See [`Self::is_outdone`].
+    pub(crate) fn outdone() -> Self {
+        Self { is_outdone: true, ..Self::connect("an answer is overdue, and another target is better") }
     }
 
     /// The connection could not be established in time.
@@ -139,18 +147,25 @@ impl UpstreamError {
             _ => flag::UPSTREAM_CONNECTION_FAILURE,
         };
         let failure = if denial.is_retriable() { Failure::Refused } else { Failure::Rejected };
-        Self { failure, flag, message: message.into(), denial: Some(denial), alert: None }
+        Self { failure, flag, message: message.into(), denial: Some(denial), alert: None, is_outdone: false }
     }
 
     /// The host is not in the registry and nothing else may be reached (Istio: BlackHoleCluster).
     pub fn black_hole(message: String) -> Self {
-        Self { failure: Failure::Rejected, flag: flag::NONE, message, denial: None, alert: None }
+        Self { failure: Failure::Rejected, flag: flag::NONE, message, denial: None, alert: None, is_outdone: false }
     }
 
     /// A limit of the destination was reached; as in Envoy that is permanent.
     pub fn overflow(what: impl std::fmt::Display) -> Self {
         let message = format!("upstream overflow: {what}");
-        Self { failure: Failure::Rejected, flag: flag::UPSTREAM_OVERFLOW, message, denial: None, alert: None }
+        Self {
+            failure: Failure::Rejected,
+            flag: flag::UPSTREAM_OVERFLOW,
+            message,
+            denial: None,
+            alert: None,
+            is_outdone: false,
+        }
     }
 
     /// The request's body is larger than a policy allows.
@@ -162,6 +177,7 @@ impl UpstreamError {
             message: message.into(),
             denial: Some(denial),
             alert: None,
+            is_outdone: false,
         }
     }
 
@@ -177,7 +193,14 @@ impl UpstreamError {
                 "the request's body is malformed; hint: check its chunks, its encoding and the size of its trailers",
             ),
         };
-        Self { failure: Failure::Cancelled, flag, message: message.into(), denial: None, alert: None }
+        Self {
+            failure: Failure::Cancelled,
+            flag,
+            message: message.into(),
+            denial: None,
+            alert: None,
+            is_outdone: false,
+        }
     }
 
     /// What [`mesh::request::blame`] needs to know of this error.
@@ -193,7 +216,14 @@ impl UpstreamError {
     /// The request timed out.
     pub fn timeout(timeout: std::time::Duration) -> Self {
         let message = format!("upstream request timeout: no response within {} ms", timeout.as_millis());
-        Self { failure: Failure::Timeout, flag: flag::UPSTREAM_REQUEST_TIMEOUT, message, denial: None, alert: None }
+        Self {
+            failure: Failure::Timeout,
+            flag: flag::UPSTREAM_REQUEST_TIMEOUT,
+            message,
+            denial: None,
+            alert: None,
+            is_outdone: false,
+        }
     }
 
     /// One attempt timed out.
@@ -213,6 +243,7 @@ impl UpstreamError {
                 message,
                 denial: None,
                 alert: None,
+                is_outdone: false,
             });
         }
         let denial = Denial::from_wire(&reason)?;
@@ -228,6 +259,7 @@ impl UpstreamError {
             message,
             denial: None,
             alert: None,
+            is_outdone: false,
         }
     }
 
@@ -243,6 +275,7 @@ impl UpstreamError {
             message,
             denial: None,
             alert: None,
+            is_outdone: false,
         }
     }
 
@@ -253,7 +286,14 @@ impl UpstreamError {
         }
         let failure = if unsent { Failure::Refused } else { Failure::Broken };
         let message = format!("{peer} failed: {}", chain(error));
-        Self { failure, flag: flag::UPSTREAM_CONNECTION_TERMINATION, message, denial: None, alert: None }
+        Self {
+            failure,
+            flag: flag::UPSTREAM_CONNECTION_TERMINATION,
+            message,
+            denial: None,
+            alert: None,
+            is_outdone: false,
+        }
     }
 
     /// An error of an HTTP/2 stream before its response. `unsent` when the stream could not be opened.
@@ -261,7 +301,14 @@ impl UpstreamError {
         let after_sending = if error.is_reset() { Failure::Reset } else { Failure::Broken };
         let failure = if unsent || is_unprocessed(error) { Failure::Refused } else { after_sending };
         let flag = if error.is_reset() { flag::UPSTREAM_REMOTE_RESET } else { flag::UPSTREAM_CONNECTION_TERMINATION };
-        Self { failure, flag, message: format!("{peer} failed: {}", chain(error)), denial: None, alert: None }
+        Self {
+            failure,
+            flag,
+            message: format!("{peer} failed: {}", chain(error)),
+            denial: None,
+            alert: None,
+            is_outdone: false,
+        }
     }
 
     /// A CONNECT without a successful response. Bytes of the flow are sent only after one, so any retry is safe.

@@ -26,7 +26,7 @@ pub(crate) use settings::{CONNECTION_WINDOW, STREAM_WINDOW};
 pub use settings::{PeerKind, Settings, WAN_FRAME, WAN_STREAM_WINDOW};
 pub(crate) use stream_counter::{StreamCounter, StreamGuard};
 pub use watchdog::Watchdog;
-pub(crate) use watchdog::WatchedConnections;
+pub(crate) use watchdog::{InnerWatch, WatchedConnections};
 
 #[cfg(test)]
 pub(crate) use {settings::STREAMS_MAX, unanswered::PENDING_RESETS_MAX};

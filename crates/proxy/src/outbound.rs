@@ -12,6 +12,7 @@ mod decide;
 mod explain;
 mod flows;
 mod kept_backends;
+mod local_dial;
 mod pod_connection;
 mod remote;
 mod requests;
@@ -37,6 +38,7 @@ use crate::io::listen::{Lifecycle, ListenerLimits};
 use crate::per_view::PerView;
 use crate::policy::enforcer::PendingChecks;
 use crate::records::access::{Party, Record, Recorder, WorkloadMetadata};
+use crate::transport::doubts::DoubtTable;
 use crate::transport::health::HealthTable;
 use crate::transport::pool::dial::RemoteKey;
 use crate::transport::pool::direct::DirectPool;
@@ -109,6 +111,8 @@ pub(crate) struct Engine {
     /// The workload in records, by its identity.
     own_party: PerView<Option<SpiffeId>, Party>,
     backends: KeptBackends,
+    /// The PostgreSQL servers, by host and port, whose clients have lately refused to go without TLS.
+    tls_only_clients: HealthTable<(String, u16)>,
 }
 
 /// Mirrored requests in flight at once.
@@ -178,6 +182,7 @@ impl Outbound {
             own_calls: OnceLock::new(),
             route_checks: OnceLock::new(),
             pending_checks: PendingChecks::default(),
+            tls_only_clients: HealthTable::default(),
             own_party: PerView::default(),
             backends: KeptBackends::default(),
             config,
@@ -216,6 +221,10 @@ impl Engine {
     /// The newest view.
     fn view(&self) -> Arc<View> {
         self.config.directory.view()
+    }
+
+    fn doubts(&self) -> &DoubtTable {
+        &self.remote_dialer.gateways.doubts
     }
 
     fn sweep(&self) {

@@ -73,6 +73,11 @@ impl LossProbe {
         self.inflated = (!has_recovered).then_some(InflatedRtt { outage_ended, smoothed });
     }
 
+    /// When something was last acknowledged; before that, the start of the connection.
+    pub fn acked_at(&self) -> Instant {
+        self.acked_at
+    }
+
     fn ack_timeout(&self) -> Duration {
         LOSS_PROBE_INTERVAL.max(self.rtt * 3)
     }

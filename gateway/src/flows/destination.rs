@@ -11,6 +11,7 @@ pub(crate) mod reverse;
 pub(crate) mod tcp;
 mod unmeshed;
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -172,6 +173,7 @@ async fn serve_stream(context: Arc<Context>, peer: Arc<PeerIdentity>, mut io: Tu
                 instance: context.instance,
                 tenure: context.current_view().holder_epoch().into(),
                 link_rate: io.flows().link_rate().unwrap_or(0),
+                local_address: local_address(&context, &io).map(|it| it.to_string()).unwrap_or_default(),
                 ..Accepted::default()
             };
             // A probe is no flow: it is neither logged nor counted.
@@ -199,6 +201,12 @@ async fn serve_stream(context: Arc<Context>, peer: Arc<PeerIdentity>, mut io: Tu
         }
     }
     record.finish(&context.metrics, &context.access);
+}
+
+/// Where the packets of a QUIC stream arrive, after any load balancer.
+fn local_address(context: &Context, io: &TunnelIo) -> Option<SocketAddr> {
+    let listener = context.paths.context().endpoints.first()?.local_addr().ok()?;
+    Some(SocketAddr::new(io.flows().local_ip()?.to_canonical(), listener.port()))
 }
 
 async fn serve_pod_watch(context: Arc<Context>, peer: Arc<PeerIdentity>, cluster: ClusterName, mut io: TunnelIo) {

@@ -154,7 +154,7 @@ async fn tunnel_flow(
         connection.id().clone_into(&mut record.path);
         record.transport = connection.transport().as_str();
         let opening = Box::pin(attempt.open(&connection));
-        let answer = context.paths.await_answer(requirements, &connection, tried.is_empty(), opening).await;
+        let answer = context.paths.await_answer(requirements, &connection, tried.len(), opening).await;
         match answer.unwrap_or_else(|| Err(AttemptError::Connection("the answer took too long".to_owned()))) {
             Ok(opened) => {
                 if parsed.request.mode != TunnelMode::Probe {

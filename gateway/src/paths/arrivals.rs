@@ -6,6 +6,7 @@ use std::sync::Arc;
 use mesh::model::TrustDomain;
 use mesh::transport::Transport;
 use parking_lot::{Mutex, MutexGuard};
+use tokio::sync::watch;
 
 use super::connection::{EstablishedConnection, Origin, RemoteDialler};
 
@@ -14,13 +15,23 @@ pub(super) type ArrivalKey = (TrustDomain, String, Transport);
 
 /// The newest connection of each gateway and transport.
 #[derive(Debug, Default)]
-pub(crate) struct Arrivals(Mutex<BTreeMap<ArrivalKey, EstablishedConnection>>);
+pub(crate) struct Arrivals {
+    waiting: Mutex<BTreeMap<ArrivalKey, EstablishedConnection>>,
+    arrived: watch::Sender<()>,
+}
 
 impl Arrivals {
     pub(super) fn put(&self, key: ArrivalKey, connection: EstablishedConnection) {
         if let Some(older) = self.waiting().insert(key, connection) {
             older.wire.close(0, "a newer connection has replaced it");
         }
+        self.arrived.send_replace(());
+    }
+
+    /// Resolves when a connection is waiting.
+    pub(super) async fn until_waiting(&self, key: &ArrivalKey) {
+        let mut arrived = self.arrived.subscribe();
+        while !self.contains(key) && arrived.changed().await.is_ok() {}
     }
 
     pub(super) fn contains(&self, key: &ArrivalKey) -> bool {
@@ -39,6 +50,6 @@ impl Arrivals {
     }
 
     fn waiting(&self) -> MutexGuard<'_, BTreeMap<ArrivalKey, EstablishedConnection>> {
-        self.0.lock()
+        self.waiting.lock()
     }
 }

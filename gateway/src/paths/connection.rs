@@ -1,14 +1,15 @@
 //! One live connection to a gateway of another cluster.
 
+mod health;
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use identity::PeerIdentity;
-use mesh::timers::SUSPECT_MIN;
 use mesh::transport::{
-    Grade, Link, LinkSample, NewInnerConnection, Observation, PacketCounts, PathAction, PathHealth, Transport,
-    TunnelMode, inner_lifetime_limit, open_timeout,
+    Grade, Link, LinkSample, NewInnerConnection, PacketCounts, PathHealth, Transport, TunnelMode, inner_lifetime_limit,
+    open_timeout,
 };
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
@@ -21,6 +22,7 @@ use crate::tunnel::opener::Opener;
 use crate::tunnel::quic::congestion_window;
 use crate::tunnel::quic::renewal::QuicRenewals;
 use crate::tunnel::stream::{ConnectionFlows, TunnelIo};
+use crate::tunnel::writes::{SharedTime, Writes};
 
 /// Whether new streams may use a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -75,6 +77,8 @@ pub(super) struct PeerReport {
     pub(super) instance: u64,
     /// The holder epoch that the remote gateway presents. See [`mesh::model::MeshInfo::holder_epoch`].
     pub(super) holder_epoch: mesh::model::HolderEpoch,
+    /// Whether the address that was dialled is the gateway's own, and not that of a load balancer.
+    pub(super) is_direct: bool,
 }
 
 /// One live connection.
@@ -88,8 +92,10 @@ pub(crate) struct Connection {
     pub(crate) wire: Opener,
     pub(super) origin: Origin,
     health: Mutex<PathHealth>,
-    /// The received bytes that count as signs of health.
-    received: AtomicU64,
+    writes: Arc<Writes>,
+    probe_answered_at: SharedTime,
+    /// What its lanes had sent at the last observation.
+    sent_on_lanes: AtomicU64,
     link: Mutex<Link>,
     report: Mutex<PeerReport>,
     state: watch::Sender<ConnectionState>,
@@ -128,7 +134,9 @@ impl Connection {
             meter: WireMeter::new(counters),
             wire,
             origin,
-            received: AtomicU64::new(0),
+            writes: Arc::default(),
+            probe_answered_at: SharedTime::default(),
+            sent_on_lanes: AtomicU64::new(0),
             health: Mutex::new(PathHealth::new(Instant::now())),
             link: Mutex::new(Link::new(Instant::now())),
             report: Mutex::new(report),
@@ -237,7 +245,11 @@ impl Connection {
 
     /// Records that a probe was answered, and its RTT.
     pub(crate) fn record_probe_answer(&self, took: Duration) {
-        self.health().record_answer();
+        self.probe_answered_at.set(Instant::now());
+        if self.is_doubted() {
+            self.wake_monitor();
+        }
+
         let took = u64::try_from(took.as_micros()).unwrap_or(u64::MAX);
         let old = self.probe_rtt.load(Ordering::Relaxed);
         let smoothed = if old == 0 { took } else { old / 8 * 7 + took / 8 };
@@ -271,21 +283,6 @@ impl Connection {
         *self.report.lock()
     }
 
-    /// How long nothing was received although something was sent.
-    pub(crate) fn silence(&self, now: Instant) -> Duration {
-        self.health().silence(now)
-    }
-
-    /// Unresponsive for longer than usual, and not ejected yet.
-    pub(crate) fn is_suspect(&self, now: Instant) -> bool {
-        self.silence(now) >= SUSPECT_MIN.max(self.rtt() * 2)
-    }
-
-    /// Another connection to the same gateway is unresponsive: probe this one now.
-    pub(crate) fn request_probe(&self, now: Instant) {
-        self.health().request_probe(now);
-    }
-
     /// The statistics of a QUIC connection, for debug pages.
     pub(super) fn quic_stats(&self) -> Option<quinn::ConnectionStats> {
         let quic = self.wire.quic()?;
@@ -301,38 +298,27 @@ impl Connection {
         timeout(limit, opening).await.map_err(|_| "timed out opening a stream".to_owned())?
     }
 
+    /// Opens the stream of a flow. The connection owes an answer to each of its writes.
+    pub(crate) async fn open_flow(&self) -> Result<TunnelIo, String> {
+        // The stream itself may need an answer first.
+        self.writes.record(Instant::now());
+        let mut io = self.open().await?;
+        io.note_writes_in(Arc::clone(&self.writes));
+        Ok(io)
+    }
+
     /// Counts one flow until the guard is dropped.
     pub(crate) fn begin_flow(self: &Arc<Self>) -> FlowGuard {
         self.streams.fetch_add(1, Ordering::Relaxed);
-        self.health().opened_stream(Instant::now());
         FlowGuard(Arc::clone(self))
     }
 
     /// The remote gateway is draining: no new streams until there is another connection.
     pub(super) fn set_draining(&self) {
-        self.set_state(ConnectionState::Draining);
-    }
-
-    /// Updates the health from the transport's counters; ejects and returns the connection. Returns the actions.
-    pub(crate) fn observe(&self, now: Instant) -> Vec<PathAction> {
-        let totals = self.wire.totals();
-        self.meter.update(self.with_lanes(totals));
-        // Only its growth matters, so bytes serve as well as packets. Lanes say nothing about this connection.
-        match &self.origin {
-            Origin::Reverse(dialler) if dialler.is_unheard.load(Ordering::Relaxed) => self.request_probe(now),
-            _ => self.received.store(totals.received_bytes, Ordering::Relaxed),
+        if self.state() != ConnectionState::Draining {
+            self.set_state(ConnectionState::Draining);
+            self.wake_monitor();
         }
-        let received = self.received.load(Ordering::Relaxed);
-        let observation = Observation { received, rtt: self.rtt(), streams: self.streams() };
-        let actions = self.health().observe(now, observation);
-        for action in &actions {
-            match action {
-                PathAction::Eject => self.set_state(ConnectionState::Ejected),
-                PathAction::Return => self.set_state(ConnectionState::Usable),
-                PathAction::Probe => {}
-            }
-        }
-        actions
     }
 
     /// Resolves with the reason when the connection takes no more streams.

@@ -10,6 +10,7 @@ use quinn::Endpoint;
 use tokio::sync::watch;
 
 use super::arrivals::Arrivals;
+use super::ended::EndedGateways;
 use super::holders::Holders;
 use super::reports::Reports;
 use crate::records::metrics::Metrics;
@@ -57,7 +58,7 @@ impl Target {
 pub(crate) struct PathsContext {
     /// The gateway's name.
     pub(crate) name: String,
-    /// The endpoints that dial, each with a UDP port of its own.
+    /// The endpoints that dial, each with a UDP port of its own. The first also listens.
     pub(crate) endpoints: Vec<Endpoint>,
     pub(crate) credentials: Credentials,
     pub(crate) view: watch::Receiver<Arc<View>>,
@@ -71,6 +72,7 @@ pub(crate) struct PathsContext {
     pub(crate) reports: Reports,
     pub(crate) arrivals: Arrivals,
     pub(crate) holders: Holders,
+    pub(crate) ended: EndedGateways,
     pub(crate) memories: PathMemories,
 }
 

@@ -3,7 +3,6 @@
 use api::tunnel::RelayTarget;
 use identity::{DUMMY_SERVER_NAME, PeerIdentity, Renewal};
 use mesh::model::Reach;
-use mesh::timers::TICK;
 use mesh::transport::Transport;
 
 use super::connection::{EstablishedConnection, Origin};
@@ -16,7 +15,6 @@ use crate::tunnel::opener::Opener;
 use crate::tunnel::quic::client_config;
 use crate::tunnel::quic::renewal::QuicRenewals;
 use crate::tunnel::tcp::{Connector, Dialled};
-use crate::tunnel::ticks::next_tick;
 
 pub(super) async fn establish(
     context: &PathsContext,
@@ -29,7 +27,7 @@ pub(super) async fn establish(
         loop {
             match context.arrivals.take(key) {
                 Some(connection) => return Ok(connection),
-                None => next_tick(TICK).await,
+                None => context.arrivals.until_waiting(key).await,
             }
         }
     }

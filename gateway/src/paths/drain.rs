@@ -3,12 +3,12 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use mesh::timers::{GONE_SILENCE, HANDOVER_DEADLINE, HANDSHAKE_TIMEOUT, TICK};
-use mesh::transport::PathAction;
+use mesh::timers::{GONE_SILENCE, HANDOVER_DEADLINE, HANDSHAKE_TIMEOUT, HOUSEKEEPING, TICK};
+use mesh::transport::ProbeReason;
 use tokio::time::{interval, timeout};
 
 use super::probe::probe;
-use super::{Connection, PathsContext, Target};
+use super::{Connection, PathsContext, Target, monitor};
 
 /// How long the flows to a cluster that nothing is imported from any more may continue.
 const LINGER: Duration = Duration::from_secs(60);
@@ -36,19 +36,15 @@ pub(super) async fn drain_connection(
     is_gone: bool,
 ) {
     let idle = async {
-        let mut ticks = interval(TICK);
         while connection.streams() > 0 {
-            ticks.tick().await;
+            let now = Instant::now();
             context.reports.follow_departure_of_relay(connection);
-            if connection.observe(Instant::now()).contains(&PathAction::Probe) {
-                let context = Arc::clone(context);
-                let target = target.clone();
-                let connection = Arc::clone(connection);
-                telemetry::spawn(async move {
-                    let _ = timeout(HANDSHAKE_TIMEOUT, probe(&context, &target, &connection)).await;
-                });
+            if is_gone {
+                connection.request_probe(ProbeReason::Report, now);
             }
-            if is_gone && connection.silence(Instant::now()) >= GONE_SILENCE + connection.rtt() * 4 {
+            monitor::observe(context, target, connection, now);
+
+            if is_gone && connection.silence(now) >= GONE_SILENCE + connection.rtt() * 4 {
                 tracing::warn!(
                     connection = connection.id(),
                     flows = connection.streams(),
@@ -56,6 +52,7 @@ pub(super) async fn drain_connection(
                 );
                 return;
             }
+            connection.until_due().await;
         }
     };
     tokio::select! {
@@ -70,7 +67,7 @@ pub(super) async fn drain_connection(
 async fn until_fenced(context: &PathsContext, target: &Target, connection: &Arc<Connection>, is_gone: bool) {
     let is_superseded =
         || is_gone && context.holders.is_superseded(&target.trust_domain, connection.report().holder_epoch);
-    let mut ticks = interval(TICK);
+    let mut ticks = interval(if is_gone { TICK } else { HOUSEKEEPING });
     while !connection.is_displaced() {
         if is_superseded() {
             // The last report may be from before the hub confirmed this very instance.

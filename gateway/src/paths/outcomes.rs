@@ -13,31 +13,54 @@ use tokio::time::{sleep, timeout};
 
 use super::{Connection, FlowRequirements, Paths};
 
+/// How often a flow leaves a doubted connection. False alarms must not use up its attempts.
+const MOVES_ON_DOUBT: usize = 2;
+
 impl Paths {
-    /// Waits for the answer to a flow, and records a failure meanwhile if it is slow. `None`: a flow that `may_move` should try
-    /// another gateway.
+    /// Waits for the answer to a flow on its `attempt`, which counts from 0. `None`: the flow should try another connection.
     pub(crate) async fn await_answer<F: Future + Unpin>(
         &self,
         requirements: FlowRequirements<'_>,
         connection: &Connection,
-        may_move: bool,
-        mut answer: F,
+        attempt: usize,
+        answer: F,
     ) -> Option<F::Output> {
-        if let Ok(answered) = timeout(SLOW_ANSWER + connection.rtt() * 4, &mut answer).await {
-            return Some(answered);
+        tokio::select! {
+            biased;
+            answered = answer => Some(answered),
+            () = self.until_outdone(requirements, connection), if attempt < MOVES_ON_DOUBT => None,
+            () = self.until_pods_are_slow(requirements, connection, attempt == 0) => None,
         }
-        let now = Instant::now();
+    }
+
+    /// Resolves when a connection is doubted, and another one to its cluster is not.
+    async fn until_outdone(&self, requirements: FlowRequirements<'_>, connection: &Connection) {
+        let mut states = self.context.reports.states();
+        let is_allowed = |name: &str| requirements.denied_by.iter().all(|it| it != name);
+        let has_better =
+            || matches!(self.best_connection(requirements, &[], Instant::now(), is_allowed), Some((_, false)));
+
+        // The sender lives as long as `self`.
+        while states.changed().await.is_ok() && !(connection.is_doubted() && has_better()) {}
+    }
+
+    /// Records a failure when the gateway takes long to reach the pods. Then resolves if the flow `may_move`, and another
+    /// gateway is more promising.
+    async fn until_pods_are_slow(&self, requirements: FlowRequirements<'_>, connection: &Connection, may_move: bool) {
+        sleep(SLOW_ANSWER + connection.rtt() * 4).await;
+
         // A silent connection says nothing about the pods behind it.
-        if !connection.is_suspect(now) {
+        if !connection.is_doubted() {
+            let now = Instant::now();
             self.record_failure(requirements.pods, connection);
             let failing = self.reachability().failing(requirements.pods, now);
             let is_promising =
                 |name: &str| name != connection.labels().remote_gateway && failing.iter().all(|it| it != name);
             if may_move && matches!(self.best_connection(requirements, &[], now, is_promising), Some((_, false))) {
-                return None;
+                return;
             }
         }
-        Some(answer.await)
+        std::future::pending().await
     }
 
     /// The gateway behind a connection has not reached the pods.

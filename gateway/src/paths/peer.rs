@@ -1,15 +1,17 @@
 //! One path: all connections to one remote gateway, and the transport of new flows.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use admin_api::gateway::PathRow;
 use mesh::model::Reach;
+use mesh::timers::PROBE_UNANSWERED;
 use mesh::transport::{
-    ConnectionLoad, Grade, HeavyLoss, PacketCounts, Transport, TransportChoice, TransportObservation,
+    ConnectionLoad, Grade, HeavyLoss, PacketCounts, ProbeReason, Transport, TransportChoice, TransportObservation,
 };
 use parking_lot::{Mutex, MutexGuard};
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 
 use super::connection::Origin;
 use super::connection_slot::ConnectionSlot;
@@ -18,8 +20,8 @@ use crate::records::metrics::{PathCounters, PathLabels};
 
 /// How long a relayed path stays connected without a new flow. A relay could not hold a tunnel for every pair of its clients.
 const RELAYED_IDLE_TIME: Duration = Duration::from_secs(300);
-/// How often the gauges are set while the state of a path stays the same.
-const GAUGE_INTERVAL: Duration = Duration::from_secs(1);
+/// The least time between two updates of the gauges while the state of a path stays the same. Each housekeeping sets them.
+const GAUGE_INTERVAL: Duration = Duration::from_millis(900);
 
 /// What the gauges of a path show at once: its transport, and how many connections exist and are usable.
 type GaugeState = (Transport, usize, usize);
@@ -41,6 +43,10 @@ pub(super) struct Peer {
     /// When a flow last asked for this path, if it is relayed.
     demanded_at: Mutex<Option<Instant>>,
     gauges: Mutex<Option<(Instant, GaugeState)>>,
+    /// Whether QUIC made TCP needless at the last update.
+    superseded_tcp: AtomicBool,
+    /// Asks for [`Self::update_transport`].
+    pub(super) changed: Notify,
 }
 
 impl Peer {
@@ -57,13 +63,30 @@ impl Peer {
         let now = Instant::now();
         let choice = Mutex::new(TransportChoice::new(now));
         let loss = Mutex::new([HeavyLoss::new(now), HeavyLoss::new(now)]);
-        let (demanded_at, gauges) = Default::default();
-        Self { id, target, labels, counters, quic, tcp, choice, loss, dials_through_proxy, demanded_at, gauges }
+        Self {
+            id,
+            target,
+            labels,
+            counters,
+            quic,
+            tcp,
+            choice,
+            loss,
+            dials_through_proxy,
+            demanded_at: Mutex::default(),
+            gauges: Mutex::default(),
+            superseded_tcp: AtomicBool::new(false),
+            changed: Notify::new(),
+        }
     }
 
     /// A flow needs the path, so it must connect if it is relayed.
     pub(super) fn demand(&self, now: Instant) {
+        let was_in_demand = self.is_in_demand(now);
         *self.demanded_at.lock() = Some(now);
+        if !was_in_demand {
+            self.changed.notify_one();
+        }
     }
 
     fn is_in_demand(&self, now: Instant) -> bool {
@@ -73,14 +96,6 @@ impl Peer {
 
     fn is_idle(&self, now: Instant) -> bool {
         self.target.is_relayed() && !self.is_in_demand(now) && self.slots().all(|slot| slot.current().is_none())
-    }
-
-    /// Whether this is a working path to a site, and has no flows.
-    pub(super) fn is_idle_site(&self) -> bool {
-        let mut connections = self.slots().filter_map(|slot| slot.current()).peekable();
-        self.target.reach == Reach::Reverse
-            && connections.peek().is_some()
-            && connections.all(|it| it.is_usable() && it.streams() == 0)
     }
 
     fn is_proxied(&self) -> bool {
@@ -102,7 +117,7 @@ impl Peer {
                 transport: connection.transport(),
                 preferred,
                 usable: connection.is_usable(),
-                suspect: connection.is_suspect(now),
+                suspect: connection.is_doubted(),
                 grade: connection.grade(now),
                 flows: connection.streams(),
                 bulk: connection.flows().bulk(),
@@ -124,6 +139,12 @@ impl Peer {
         preferred == Transport::Quic && self.is_connected_over(Transport::Quic)
     }
 
+    /// Whether the flows on its TCP connections should return to QUIC.
+    pub(super) fn supersedes_tcp(&self) -> bool {
+        let mut quic = self.quic.iter().filter_map(|slot| slot.current());
+        self.uses_quic() && quic.any(|it| it.is_usable() && !it.is_doubted())
+    }
+
     /// Whether new flows would meet heavy loss. TCP does not report its own.
     pub(super) fn has_heavy_loss(&self) -> bool {
         let is_lossy = self.loss().iter().any(HeavyLoss::is_lossy);
@@ -143,13 +164,13 @@ impl Peer {
         self.choice().is_recovering(now)
     }
 
-    /// Whether a connection is unresponsive and not ejected yet.
-    pub(super) fn is_suspect(&self, now: Instant) -> bool {
-        self.slots().filter_map(|slot| slot.current()).any(|it| it.is_usable() && it.is_suspect(now))
+    /// Whether a connection is doubted and not ejected yet.
+    pub(super) fn is_suspect(&self) -> bool {
+        self.slots().filter_map(|slot| slot.current()).any(|it| it.is_usable() && it.is_doubted())
     }
 
     pub(super) fn row(&self, unreachable_services: Vec<String>, now: Instant) -> PathRow {
-        // The choice follows the connections only at the next tick.
+        // The choice follows the connections only at its next update.
         let has_only_tcp = self.is_connected_over(Transport::Tcp) && !self.is_connected_over(Transport::Quic);
         let preferred = if self.quic.is_empty() || has_only_tcp { Transport::Tcp } else { self.choice().preferred() };
         let main_slots = if self.is_tcp_only() { &self.tcp } else { &self.quic };
@@ -194,7 +215,8 @@ impl Peer {
         self.loss.lock()
     }
 
-    fn update_loss(&self, quic: &[Arc<Connection>], now: Instant) {
+    /// Returns when to take the next sample, if a verdict waits for it.
+    fn update_loss(&self, quic: &[Arc<Connection>], now: Instant) -> Option<Instant> {
         let sent = quic.iter().fold(PacketCounts::default(), |sum, it| sum + it.flows().packet_counts());
         let received = quic.iter().fold(PacketCounts::default(), |sum, it| sum + it.report().packets);
         let mut directions = self.loss();
@@ -208,23 +230,27 @@ impl Peer {
                 );
             }
         }
-        if directions.iter().any(HeavyLoss::needs_samples) {
-            quic.iter().for_each(|it| it.request_probe(now));
-        }
+
+        directions.iter().any(HeavyLoss::needs_samples).then(|| {
+            quic.iter().for_each(|it| it.request_probe(ProbeReason::Report, now));
+            now + PROBE_UNANSWERED / 2
+        })
     }
 
-    /// Checks all connections once, enables TCP if it is needed, and updates the metrics.
-    pub(super) fn update_transport(&self, context: &PathsContext, tcp_wanted: &watch::Sender<bool>, now: Instant) {
+    /// Checks all connections once, enables TCP if it is needed, and updates the metrics. Returns when to do so again
+    /// although nothing has changed.
+    pub(super) fn update_transport(
+        &self,
+        context: &PathsContext,
+        tcp_wanted: &watch::Sender<bool>,
+        now: Instant,
+    ) -> Option<Instant> {
         let quic: Vec<Arc<Connection>> = self.quic.iter().filter_map(|slot| slot.current()).collect();
-        self.update_loss(&quic, now);
+        let next_sample = self.update_loss(&quic, now);
         let usable: Vec<&Arc<Connection>> = quic.iter().filter(|it| it.is_usable()).collect();
-        let silent = |it: &&Arc<Connection>| it.is_suspect(now);
-        if quic.iter().any(|it| silent(&it)) {
-            usable.iter().for_each(|it| it.request_probe(now));
-        }
         let observation = TransportObservation {
             quic_usable: !usable.is_empty(),
-            quic_suspect: !usable.is_empty() && usable.iter().all(silent),
+            quic_suspect: !usable.is_empty() && usable.iter().all(|it| it.is_doubted()),
             tcp_usable: self.tcp.iter().any(|slot| slot.is_usable()),
             tcp_failed: self.tcp.is_empty() || self.tcp.iter().any(|slot| slot.has_failed()),
         };
@@ -253,6 +279,12 @@ impl Peer {
                 observation.quic_usable || observation.tcp_usable || self.is_idle(now),
             );
         }
+
+        let supersedes_tcp = self.supersedes_tcp();
+        if self.superseded_tcp.swap(supersedes_tcp, Ordering::Relaxed) != supersedes_tcp {
+            self.tcp.iter().filter_map(|slot| slot.current()).for_each(|it| it.wake_monitor());
+        }
+        self.choice().deadline(now).into_iter().chain(next_sample).min()
     }
 
     fn are_gauges_due(&self, preferred: Transport, now: Instant) -> bool {

@@ -1,5 +1,6 @@
 //! Streams that the remote gateway answers and does not forward: probes, and the watch of its pods.
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -10,7 +11,7 @@ use proxy::transport::tunnel;
 use tokio::io::AsyncWriteExt;
 
 use super::PodInUse;
-use super::connection::PeerReport;
+use super::connection::{Origin, PeerReport};
 use super::{Connection, PathsContext, Target};
 
 /// Probes the remote gateway; an error is the denial's reason or what failed.
@@ -29,11 +30,15 @@ pub(super) async fn probe(context: &PathsContext, target: &Target, connection: &
     match reply.reply {
         Some(reply::Reply::Accepted(accepted)) => {
             let packets = PacketCounts { sent: accepted.sent_packets, lost: accepted.lost_packets };
+            let dialled = connection.wire.remote_address();
+            let is_dialled = |it: SocketAddr| it.ip() == dialled.ip().to_canonical() && it.port() == dialled.port();
             connection.record_report(PeerReport {
                 packets,
                 link_rate: accepted.link_rate,
                 instance: accepted.instance,
                 holder_epoch: accepted.tenure.into(),
+                is_direct: matches!(connection.origin, Origin::Dialled)
+                    && accepted.local_address.parse().is_ok_and(is_dialled),
             });
             context.holders.observe(&target.trust_domain, accepted.tenure.into());
             connection.set_splicing(accepted.splices && context.splices_with(&target.cluster));

@@ -5,6 +5,7 @@ use std::time::Instant;
 
 use api::traffic::{Reach, Reached};
 use mesh::model::HolderEpoch;
+use mesh::transport::ProbeReason;
 
 use super::Paths;
 
@@ -18,7 +19,7 @@ impl Paths {
             for connection in peer.slots().filter_map(|slot| slot.current()).filter(|it| it.is_usable()) {
                 if is_stale {
                     // A newcomer may be waiting, and the last probe of an idle connection can be minutes old.
-                    connection.request_probe(Instant::now());
+                    connection.request_probe(ProbeReason::Report, Instant::now());
                 }
                 if let HolderEpoch::Since(holder_epoch) = connection.report().holder_epoch {
                     reached.entry(cluster.to_string()).or_default().add(holder_epoch);

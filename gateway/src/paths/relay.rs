@@ -43,7 +43,7 @@ pub(super) async fn open_stream(
 
 async fn ask(connection: &Connection, header: &Header) -> Result<TunnelIo, String> {
     let frame = tunnel::to_frame(header).map_err(|error| error.to_string())?;
-    let mut io = connection.open().await?;
+    let mut io = connection.open_flow().await?;
     io.write_all(&frame).await.map_err(|error| error.to_string())?;
     match tunnel::read_frame::<Reply, _>(&mut io).await.map_err(|error| error.to_string())?.reply {
         Some(reply::Reply::Accepted(_)) => Ok(io),

@@ -24,6 +24,7 @@ pub(crate) struct PathState {
     pub(crate) grade: Grade,
     /// It runs over TCP, and new flows take QUIC.
     pub(crate) superseded: bool,
+    pub(crate) in_doubt: bool,
     pub(crate) round_trip: Option<Duration>,
 }
 

@@ -3,14 +3,14 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use mesh::timers::{HANDSHAKE_TIMEOUT, IDLE_SITE_TICK, REPLACE_AFTER, TICK};
-use mesh::transport::{Grade, PathAction, Transport};
+use mesh::timers::{HOUSEKEEPING, REPLACE_AFTER, TICK};
+use mesh::transport::{Grade, PathAction, ProbeReason, Transport};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{interval, timeout};
 use tokio_util::sync::CancellationToken;
 
-use super::connection::ConnectionState;
+use super::connection::{ConnectionState, Origin};
 use super::connection_slot::ConnectionSlot;
 use super::dial::establish;
 use super::drain::drain_connection;
@@ -18,15 +18,15 @@ use super::peer::Peer;
 use super::peers::Peers;
 use super::probe::{probe, watch_pods};
 use super::redial::Redial;
-use super::{Connection, PathState, PathsContext};
+use super::{Connection, PathState, PathsContext, monitor};
 use crate::records::metrics::TransportKindLabels;
 use crate::tunnel::quic::renewal::QuicRenewals;
-use crate::tunnel::ticks::next_tick;
+use crate::tunnel::ticks::{next_tick, until};
 
 /// How long a connection waits for the one before it to connect.
 const DIAL_STAGGER: Duration = Duration::from_secs(1);
-/// How often slow readers are checked for.
-const SLOW_READERS: Duration = Duration::from_secs(1);
+/// The least time between two checks for slow readers. Each housekeeping has one.
+const SLOW_READERS: Duration = Duration::from_millis(900);
 
 /// Keeps a path up until `stop`.
 pub(super) async fn keep_up(context: &Arc<PathsContext>, peers: &Peers, peer: &Arc<Peer>, stop: CancellationToken) {
@@ -50,8 +50,12 @@ pub(super) async fn keep_up(context: &Arc<PathsContext>, peers: &Peers, peer: &A
     }
     let updating = async {
         loop {
-            peer.update_transport(context, &tcp_wanted, Instant::now());
-            next_tick(if peer.is_idle_site() { IDLE_SITE_TICK * 2 } else { TICK }).await;
+            let deadline = peer.update_transport(context, &tcp_wanted, Instant::now());
+            tokio::select! {
+                () = peer.changed.notified() => {}
+                () = until(deadline) => {}
+                () = next_tick(HOUSEKEEPING) => {}
+            }
         }
     };
     stop.run_until_cancelled(updating).await;
@@ -102,7 +106,7 @@ impl Redial for Supervisor {
         // With TLS 1.3 a client is connected before the server has verified it: only a response shows success. A reverse
         // connection had one. If it was abandoned here, its dialler would never replace it.
         if self.is_passive() {
-            self.apply(&connection, PathAction::Probe);
+            monitor::spawn_probe(&self.context, &self.peer.target, &connection);
         } else {
             probe(&self.context, &self.peer.target, &connection).await?;
         }
@@ -198,7 +202,8 @@ impl Supervisor {
                     self.slot.remove_current();
                     return;
                 }
-                () = next_tick(if self.peer.is_idle_site() { IDLE_SITE_TICK } else { TICK }) => {}
+                () = current.until_due() => {}
+                () = self.until_superseded(&current) => {}
             }
             let now = Instant::now();
             self.observe(&current, now);
@@ -239,14 +244,24 @@ impl Supervisor {
         }
     }
 
+    /// Resolves when the dialler of a reverse connection has brought another, or the gateway of a relay may be leaving.
+    async fn until_superseded(&self, connection: &Connection) {
+        match (&self.slot.arrival_key, &connection.origin) {
+            (Some(key), _) => self.context.arrivals.until_waiting(key).await,
+            (None, Origin::Relayed(_)) => _ = self.context.reports.departures().changed().await,
+            (None, _) => std::future::pending().await,
+        }
+    }
+
     /// Connects again while the old connection is unresponsive, or about to expire; `None` when the old one has
     /// recovered or ended, or connecting failed.
     async fn replace(&self, connection: &Arc<Connection>, is_good: fn(&Connection) -> bool) -> Option<Arc<Connection>> {
         let recovered = async {
-            let mut ticks = interval(TICK);
             loop {
-                ticks.tick().await;
-                self.observe(connection, Instant::now());
+                tokio::select! {
+                    () = connection.until_due() => self.observe(connection, Instant::now()),
+                    _ = connection.wire.closed() => {}
+                }
                 if is_good(connection) || connection.wire.is_closed() {
                     return;
                 }
@@ -271,6 +286,8 @@ impl Supervisor {
         connection.measure_link(self.peer.has_heavy_loss(), Instant::now());
         tracing::info!(connection = self.slot.id, address = %connection.wire.remote_address(), "connection is up");
         self.slot.install(Arc::clone(&connection));
+        // From its first look on, a write wakes the monitor.
+        connection.wake_monitor();
         self.publish_state();
         let context = Arc::clone(&self.context);
         let target = self.peer.target.clone();
@@ -294,48 +311,47 @@ impl Supervisor {
         }
         let best_grade = if context.tunnel.sharing { Grade::Near } else { Grade::Lossy };
         let grade = slot.current().map_or(Grade::Lossy, |it| it.grade(Instant::now()).max(best_grade));
-        let superseded = usable && slot.transport == Transport::Tcp && peer.uses_quic();
+        let superseded = usable && slot.transport == Transport::Tcp && peer.supersedes_tcp();
         let state = PathState {
             cluster: peer.target.cluster.clone(),
             path: peer.id.clone(),
             usable,
             grade,
             superseded,
+            in_doubt: usable && slot.current().is_some_and(|it| it.is_doubted()),
             round_trip: slot.current().and_then(|it| it.steady_rtt()),
         };
         context.reports.publish(&slot.id, Some(state));
+        peer.changed.notify_one();
     }
 
     fn observe(&self, connection: &Arc<Connection>, now: Instant) {
         connection.measure_link(self.peer.has_heavy_loss(), now);
-        for action in connection.observe(now) {
-            self.apply(connection, action);
+        for action in monitor::observe(&self.context, &self.peer.target, connection, now) {
+            self.report(connection, action, now);
         }
         self.publish_state();
     }
 
-    fn apply(&self, connection: &Arc<Connection>, action: PathAction) {
+    fn report(&self, connection: &Connection, action: PathAction, now: Instant) {
         match action {
+            PathAction::Probe => {}
+            // TCP shows no acknowledgements, so a slow application looks the same until the probe is overdue too.
+            PathAction::Overdue if connection.transport() == Transport::Tcp => {}
+            PathAction::Overdue | PathAction::Doubt => self.alarm_cluster(now),
             PathAction::Eject => {
                 tracing::warn!(connection = self.slot.id, "connection ejected: the peer is not responding");
                 self.context.metrics.ejections.get_or_create(&self.peer.labels).inc();
                 self.slot.record_ejection();
             }
             PathAction::Return => tracing::info!(connection = self.slot.id, "ejected connection is back in use"),
-            PathAction::Probe => {
-                let supervisor = self.clone();
-                let connection = Arc::clone(connection);
-                telemetry::spawn(async move {
-                    let probing = probe(&supervisor.context, &supervisor.peer.target, &connection);
-                    match timeout(HANDSHAKE_TIMEOUT, probing).await {
-                        Ok(Err(error)) if error == mesh::model::Denial::Draining.as_str() => {
-                            supervisor.context.reports.publish_departure(&connection, None);
-                        }
-                        Ok(Err(error)) => tracing::debug!(connection = supervisor.slot.id, error, "probe failed"),
-                        Ok(Ok(())) | Err(_) => {}
-                    }
-                });
-            }
+        }
+    }
+
+    /// Probes all connections to the cluster at once. Each would otherwise cost a call to find out.
+    fn alarm_cluster(&self, now: Instant) {
+        for peer in self.peers.matching(|it| it.cluster == self.peer.target.cluster) {
+            peer.slots().filter_map(|slot| slot.current()).for_each(|it| it.request_probe(ProbeReason::Alarm, now));
         }
     }
 

@@ -150,6 +150,7 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
         reports: Reports::default(),
         arrivals: Default::default(),
         holders: Default::default(),
+        ended: Default::default(),
         memories: Default::default(),
     });
 

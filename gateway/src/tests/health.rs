@@ -98,12 +98,12 @@ async fn a_silent_path_in_use_is_ejected_within_two_seconds_and_comes_back_with_
     until_usable(&east, 1).await;
     middlebox.block_udp(true);
     let begun = OwnTime::begin();
+    flow.io.write_all(b"survived").await.unwrap();
     until_usable(&east, 0).await;
     assert!(begun.elapsed() < Duration::from_millis(2300), "{:?}", begun.elapsed());
     assert_eq!(denial(&hbone, &request("reviews")).await.reason, "cluster-unreachable");
     middlebox.block_udp(false);
     until_usable(&east, 1).await;
-    flow.io.write_all(b"survived").await.unwrap();
     let mut received = [0; 8];
     flow.io.read_exact(&mut received).await.unwrap();
     assert_eq!(&received, b"survived");

@@ -1,4 +1,4 @@
-//! Connecting to a name with several addresses (RFC 8305, section 5).
+//! Connecting to the first of several addresses that answers (RFC 8305, section 5).
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -18,23 +18,32 @@ where
     F: Future<Output = Result<T, String>>,
 {
     let several = addresses.len() > 1;
-    let mut untried = addresses.into_iter();
+    let attempt = |address| {
+        let connecting = connect(address);
+        async move { connecting.await.map_err(|error| if several { format!("{address}: {error}") } else { error }) }
+    };
+    let raced = race(addresses.into_iter().map(attempt), ATTEMPT_DELAY).await;
+    raced.map_err(|errors| if errors.is_empty() { "the name has no address".to_owned() } else { errors.join("; ") })
+}
+
+/// Begins each attempt when another has failed, or after the `head_start` of the one before it. Returns the first success,
+/// or else all errors.
+pub(crate) async fn race<T, F: Future<Output = Result<T, String>>>(
+    mut untried: impl ExactSizeIterator<Item = F>,
+    head_start: Duration,
+) -> Result<T, Vec<String>> {
     let mut attempts = FuturesUnordered::new();
     let mut errors = Vec::new();
     loop {
-        if let Some(address) = untried.next() {
-            let attempt = connect(address);
-            attempts.push(async move { (address, attempt.await) });
-        }
+        attempts.extend(untried.next());
         tokio::select! {
+            biased;
             ended = attempts.next() => match ended {
-                Some((_, Ok(connection))) => return Ok(connection),
-                Some((address, Err(error))) if several => errors.push(format!("{address}: {error}")),
-                Some((_, Err(error))) => return Err(error),
-                None if errors.is_empty() => return Err("the name has no address".to_owned()),
-                None => return Err(errors.join("; ")),
+                Some(Ok(connection)) => return Ok(connection),
+                Some(Err(error)) => errors.push(error),
+                None => return Err(errors),
             },
-            () = tokio::time::sleep(ATTEMPT_DELAY), if untried.len() > 0 => {}
+            () = tokio::time::sleep(head_start), if untried.len() > 0 => {}
         }
     }
 }

@@ -6,16 +6,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use api::tunnel::ReverseHello;
-use mesh::timers::TICK;
-use mesh::transport::{Observation, PathHealth};
+use mesh::transport::{Observation, PathAction, PathHealth};
 use proxy::io::stream::Io;
 use proxy::transport::tunnel;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::time::Instant;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep_until};
 
 use super::stream::TunnelIo;
 use super::tcp::SocketBytes;
-use super::ticks::next_tick;
 
 /// Asks the dialler for its name.
 pub(crate) async fn read_hello(io: &mut TunnelIo) -> io::Result<ReverseHello> {
@@ -46,9 +45,27 @@ pub(crate) async fn echo(
 /// What a dialler learns from the answers to its heartbeats.
 #[derive(Debug, Default)]
 pub(crate) struct Echoes {
-    pub(crate) are_missing: AtomicBool,
+    are_missing: AtomicBool,
     /// The other gateway sends its flows to another process of this name.
     pub(crate) is_passed_over: AtomicBool,
+    /// Notified when they go missing or return.
+    changed: watch::Sender<()>,
+}
+
+impl Echoes {
+    pub(crate) fn new(changed: watch::Sender<()>) -> Self {
+        Self { changed, ..Self::default() }
+    }
+
+    pub(crate) fn are_missing(&self) -> bool {
+        self.are_missing.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_missing(&self, are_missing: bool) {
+        if self.are_missing.swap(are_missing, Ordering::Relaxed) != are_missing {
+            self.changed.send_replace(());
+        }
+    }
 }
 
 /// Sends heartbeats, and notes whether they are answered. Over TCP an answer may wait behind a transfer, so all bytes of the
@@ -63,15 +80,17 @@ pub(crate) async fn send(
     let mut health = PathHealth::of_reverse_connection(sent_at.into_std());
     let mut beats = 0;
     let mut echoes = 0;
+    let mut echoed_at = None;
     let mut is_due = false;
     let (mut reader, mut writer) = tokio::io::split(io);
     loop {
+        let deadline = health.deadline(Instant::now().into_std()).unwrap_or_else(|| health.next_probe());
         tokio::select! {
             biased;
             echo = reader.read_u8() => {
                 learned.is_passed_over.store(echo? == 1, Ordering::Relaxed);
                 echoes += 1;
-                health.record_answer();
+                echoed_at = Some(Instant::now().into_std());
                 if echoes == beats {
                     rtt = (rtt + sent_at.elapsed()) / 2;
                 }
@@ -83,18 +102,23 @@ pub(crate) async fn send(
                 sent_at = Instant::now();
                 is_due = false;
             }
-            () = next_tick(TICK) => {}
+            () = sleep_until(deadline.into()) => {}
         }
-        let received = echoes + socket.map_or(0, |it| it.totals().received_bytes);
+
+        let answered_at = echoed_at.max(socket.and_then(|it| it.received_at.get()));
+        let observation = Observation { answered_at, written_at: None, bytes: 0, rtt };
+        let actions = health.observe(Instant::now().into_std(), observation);
         // The other end also learns at once when a silence begins or ends.
-        is_due |= !health.observe(Instant::now().into_std(), Observation { received, rtt, streams: 0 }).is_empty();
-        learned.are_missing.store(!health.is_usable(), Ordering::Relaxed);
+        is_due |= actions.iter().any(|action| *action != PathAction::Doubt);
+        learned.set_missing(!health.is_usable());
     }
 }
 
 #[cfg(test)]
 mod tests {
     use std::collections::VecDeque;
+
+    use mesh::timers::TICK;
 
     use super::*;
 

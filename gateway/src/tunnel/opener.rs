@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::time::Instant;
 
 use identity::Side;
 use mesh::transport::Transport;
@@ -10,6 +11,7 @@ use proxy::io::stream::Io;
 use proxy::transport::renewal::Renewing;
 use quinn::VarInt;
 
+use super::quic::loss_probing::acked_at;
 use super::settings::TunnelSettings;
 use super::stream::{ConnectionFlows, TunnelIo};
 use super::tcp::{Counting, SocketBytes, http2_settings};
@@ -87,6 +89,14 @@ impl Opener {
         match self {
             Self::Quic(connection) => (&connection.stats()).into(),
             Self::Tcp { bytes, .. } => bytes.totals(),
+        }
+    }
+
+    /// When the peer last showed that it hears this end.
+    pub(crate) fn answered_at(&self) -> Option<Instant> {
+        match self {
+            Self::Quic(connection) => acked_at(connection),
+            Self::Tcp { bytes, .. } => bytes.received_at.get(),
         }
     }
 

@@ -2,7 +2,7 @@
 
 mod exiting;
 mod joined_sends;
-mod loss_probing;
+pub(super) mod loss_probing;
 mod min_rtt;
 mod overtaking;
 mod path_memories;

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::io;
+use std::net::IpAddr;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
@@ -23,6 +24,7 @@ use quinn::{RecvStream, SendStream, VarInt};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio_util::sync::CancellationToken;
 
+use super::writes::Writes;
 use crate::records::flow_bytes::FlowBytes;
 use crate::tunnel::quic::Windows;
 use crate::tunnel::quic::send_reserve::SendReserve;
@@ -41,6 +43,8 @@ pub(crate) struct TunnelIo {
     meter: FlowMeter,
     /// Set once the stream carries the payload of a flow.
     payload: Option<FlowBytes>,
+    /// Set if the connection owes an answer to what is written.
+    writes: Option<Arc<Writes>>,
 }
 
 enum TransportStream {
@@ -60,16 +64,26 @@ impl TunnelIo {
         let meter = flows.register();
         // Fails only on a stream that has ended.
         let _ = send.set_priority(meter.priority);
-        Self { wire: TransportStream::Quic { send, recv, finished: false, stopped: None }, meter, payload: None }
+        Self {
+            wire: TransportStream::Quic { send, recv, finished: false, stopped: None },
+            meter,
+            payload: None,
+            writes: None,
+        }
     }
 
     pub(crate) fn tcp(io: H2Io, flows: &ConnectionFlows) -> Self {
-        Self { wire: TransportStream::Tcp(Box::new(io)), meter: flows.register(), payload: None }
+        Self { wire: TransportStream::Tcp(Box::new(io)), meter: flows.register(), payload: None, writes: None }
     }
 
     /// Counts all that is read and written from now on.
     pub(crate) fn count_in(&mut self, bytes: FlowBytes) {
         self.payload = Some(bytes);
+    }
+
+    /// Notes all later writes and datagrams there.
+    pub(crate) fn note_writes_in(&mut self, writes: Arc<Writes>) {
+        self.writes = Some(writes);
     }
 
     /// The transport that carries this stream.
@@ -88,7 +102,12 @@ impl TunnelIo {
     /// The stream's side channel for datagrams; none over TCP.
     pub(crate) fn datagrams(&self) -> Option<FlowDatagrams> {
         let TransportStream::Quic { send, .. } = &self.wire else { return None };
-        self.meter.flows.0.quic.as_ref().map(|quic| quic.datagrams.register(send.id().index()))
+        self.meter
+            .flows
+            .0
+            .quic
+            .as_ref()
+            .map(|quic| quic.datagrams.register(send.id().index()).noting(self.writes.clone()))
     }
 
     /// Cancelled when the flow is to be reset because its reader is too slow.
@@ -222,6 +241,9 @@ impl LaneStream for TunnelIo {
 impl TunnelIo {
     fn record_written(&mut self, bytes: usize) {
         self.record_bytes(bytes);
+        if let Some(writes) = &self.writes {
+            writes.record(self.meter.recent_bytes.added_at());
+        }
         if let Some(payload) = &self.payload {
             payload.to_tunnel.add(bytes);
         }
@@ -379,6 +401,11 @@ impl ConnectionFlows {
         let bits_per_second = connection.congestion_state().metrics().pacing_rate?;
         // A few lost packets can end the controller's search too.
         (connection.stats().udp_tx.bytes >= BULK_BYTES).then_some(bits_per_second / 8)
+    }
+
+    /// The address at which this end receives the packets of a QUIC connection.
+    pub(crate) fn local_ip(&self) -> Option<IpAddr> {
+        self.0.quic.as_ref()?.connection.local_ip()
     }
 
     /// The number of open streams, whether they are flows or not.

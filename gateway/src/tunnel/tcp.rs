@@ -6,6 +6,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context, Poll, ready};
+use std::time::Instant;
 
 use http_proxy::ProxyRoute;
 use identity::{Credentials, PeerIdentity, PeerPolicy};
@@ -23,6 +24,7 @@ use tokio_rustls::client::TlsStream;
 
 use super::happy_eyeballs::first_to_connect;
 use super::quic::Windows;
+use super::writes::SharedTime;
 use crate::records::wire_meter::WireTotals;
 use crate::tunnel::settings::TunnelSettings;
 
@@ -46,6 +48,8 @@ pub(super) fn http2_settings(tunnel: &TunnelSettings) -> hbone::Settings {
 pub(crate) struct SocketBytes {
     sent: AtomicU64,
     received: AtomicU64,
+    /// TCP stops a sender that hears nothing, so any byte counts as an answer. The real one may wait behind a transfer.
+    pub(super) received_at: SharedTime,
 }
 
 impl SocketBytes {
@@ -138,6 +142,7 @@ impl<T: Io> AsyncRead for Counting<T> {
         let before = buffer.filled().len();
         ready!(Pin::new(&mut self.stream).poll_read(cx, buffer))?;
         self.bytes.received.fetch_add((buffer.filled().len() - before) as u64, Ordering::Relaxed);
+        self.bytes.received_at.set(Instant::now());
         Poll::Ready(Ok(()))
     }
 }

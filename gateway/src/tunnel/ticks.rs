@@ -9,3 +9,11 @@ pub(crate) async fn next_tick(period: Duration) {
     let into_period = EPOCH.elapsed().as_nanos() % period.as_nanos();
     tokio::time::sleep(period - Duration::from_nanos(into_period.try_into().unwrap_or(0))).await;
 }
+
+/// Resolves at a deadline, or never without one.
+pub(crate) async fn until(deadline: Option<std::time::Instant>) {
+    match deadline {
+        Some(deadline) => tokio::time::sleep_until(deadline.into()).await,
+        None => std::future::pending().await,
+    }
+}

@@ -1,6 +1,6 @@
 //! `TransportChoice`: QUIC or, while UDP does not get through, TCP.
 //!
-//! QUIC goes first. When it is not connected after [`TCP_DELAY`], or all its connections become unresponsive, TCP is
+//! QUIC goes first. When it is not connected after [`TCP_DELAY`], or all its connections are doubted, TCP is
 //! tried as well. New flows take whichever is usable; after QUIC has failed, they return to it when it has been
 //! usable for [`RETURN_AFTER`], or longer if it failed soon after the last return. The caller keeps trying QUIC all the
 //! time.
@@ -36,7 +36,7 @@ impl Transport {
 pub struct TransportObservation {
     /// A QUIC connection takes new flows.
     pub quic_usable: bool,
-    /// Every QUIC connection that takes new flows has been unresponsive for longer than usual.
+    /// Every QUIC connection that takes new flows is doubted.
     pub quic_suspect: bool,
     /// A TCP connection takes new flows.
     pub tcp_usable: bool,
@@ -72,7 +72,7 @@ impl TransportChoice {
         }
     }
 
-    /// Takes the current observation; called every 100 ms or so.
+    /// Takes the current observation. Call it after each change, and at [`Self::deadline`].
     pub fn observe(&mut self, now: Instant, observation: TransportObservation) {
         if observation.quic_usable != self.observation.quic_usable {
             self.since = now;
@@ -97,6 +97,16 @@ impl TransportChoice {
             Transport::Tcp if observation.quic_usable && !observation.tcp_usable => self.preferred = Transport::Quic,
             Transport::Quic | Transport::Tcp => {}
         }
+    }
+
+    /// When time alone changes the choice, or the need for TCP.
+    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+        let wait = match (self.observation.quic_usable, self.preferred) {
+            (false, _) => TCP_DELAY,
+            (true, Transport::Tcp) => self.hold,
+            (true, Transport::Quic) => return None,
+        };
+        Some(self.since + wait).filter(|at| *at > now)
     }
 
     /// The transport of new flows, if it is usable.

@@ -35,7 +35,7 @@ pub struct ConnectionLoad {
     pub preferred: Transport,
     /// Whether it takes new flows.
     pub usable: bool,
-    /// Something was sent and nothing was received for longer than usual.
+    /// It is [doubted](super::PathHealth::is_doubted).
     pub suspect: bool,
     /// The quality of its link.
     pub grade: Grade,
@@ -50,8 +50,8 @@ pub struct ConnectionLoad {
 /// The connection for a new flow, as an index into `connections`; `None` if none is usable and has room.
 ///
 /// First the gateway: if possible a responsive one without heavy loss, and then the one with the fewest flows for the
-/// average share of its connections. Then, of its connections
-/// over the transport that it prefers (over the other if there is none), a responsive one by class: a small flow avoids
+/// average share of its connections. Then, of its responsive connections
+/// over the transport that it prefers (over the other if there is none), one by class: a small flow avoids
 /// bulk; a bulk flow goes where the least bulk is, but leaves one connection free of bulk as long as there is another.
 /// `tie` (0 to 1) decides among equals.
 pub fn pick_connection(connections: &[ConnectionLoad], class: FlowClass, tie: f64) -> Option<usize> {
@@ -84,12 +84,11 @@ pub fn pick_connection(connections: &[ConnectionLoad], class: FlowClass, tie: f6
     pick_by_class(connections, members, class)
 }
 
-/// Of one gateway's usable connections those that count: the preferred transport if it has any, and no suspects unless
-/// there is nothing else.
+/// Of one gateway's usable connections those that count: no suspects unless there is nothing else, and the preferred
+/// transport if it has any.
 fn eligible(connections: &[ConnectionLoad], members: Vec<usize>) -> Vec<usize> {
-    let preferred = |index: &usize| connections[*index].transport == connections[*index].preferred;
-    let members = filter_or_all(members, preferred);
-    filter_or_all(members, |index| !connections[*index].suspect)
+    let members = filter_or_all(members, |index| !connections[*index].suspect);
+    filter_or_all(members, |index| connections[*index].transport == connections[*index].preferred)
 }
 
 /// The members that satisfy `wanted`, or all if none does.

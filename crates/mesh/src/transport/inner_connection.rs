@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use super::silence::overdue_after;
 use crate::timers::EJECT_MIN;
 
 /// What busy proxies may add to a round trip.
@@ -18,6 +19,8 @@ pub enum BestPath {
     Good,
     /// All its paths lose many packets.
     Lossy,
+    /// Answers are overdue on all its paths, or from the gateway itself.
+    InDoubt,
     /// It has no usable path.
     Down,
 }
@@ -38,9 +41,11 @@ pub struct GatewayRank {
 /// The times of the check of an inner connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct StallTimeouts {
-    /// An answer that takes longer is late.
+    /// After this time without an answer, the connection is pinged. After as much again, it is doubted.
+    pub overdue_after: Duration,
+    /// A ping that takes longer has waited behind other bytes.
     pub late_after: Duration,
-    /// The connection has stalled if nothing at all arrives for this long after a ping.
+    /// The connection has stalled if nothing at all arrives for this long after an answer was late.
     pub stalled_after: Duration,
     /// Whether a cancelled transfer retires the connection at once, without a ping.
     pub assumes_backlog: bool,
@@ -50,10 +55,16 @@ impl StallTimeouts {
     /// For a path with this round trip.
     pub fn of(round_trip: Duration) -> Self {
         Self {
+            overdue_after: overdue_after(round_trip),
             late_after: SLACK + round_trip * 2,
             stalled_after: EJECT_MIN + round_trip * 4,
             assumes_backlog: round_trip >= FAR,
         }
+    }
+
+    /// The same as `stalled_after`, counted from the ping for an overdue answer.
+    pub fn stalled_after_ping(&self) -> Duration {
+        self.late_after + self.stalled_after - self.overdue_after
     }
 }
 

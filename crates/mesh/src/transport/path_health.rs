@@ -1,147 +1,219 @@
-//! `PathHealth`: whether the path between two gateways can take new streams.
+//! `PathHealth`: whether a connection between two gateways can take new streams (ADR 54).
 //!
-//! Each gateway judges this from the packets that it receives, because a cluster's lease at the hub does not show
-//! whether this gateway can reach that cluster. See docs/concepts/tunnels.md#failure-handling.
-//!
-//! A path is probed (every 5 s idle, every 500 ms in use, every 2 s when it is busy) and ejected after max(1 s, 4 × smoothed
-//! RTT) in which something was sent and nothing was received. It returns when packets arrive again, with a slow start.
-//! Packets also arrive from a peer that hears nothing, so a path returns only once without answering a probe.
+//! **Guarantee:** a connection is doubted when a write and then a probe are both [overdue](overdue_after), and ejected after
+//! max(1 s, 4 round trips) without an answer. Only an answer undoes either: the packets of a peer that hears nothing do not.
 
 use std::time::{Duration, Instant};
 
-use serde::Serialize;
-
-use super::Silence;
+use super::silence::{Silence, overdue_after};
 use crate::timers::{
-    EJECT_MIN, HEARTBEAT_INTERVAL, PROBE_BUSY, PROBE_IDLE, PROBE_IDLE_HEARD, PROBE_IN_USE, SLOW_START, TICK,
+    DOUBT_WITHIN, EJECT_MIN, HEARTBEAT_INTERVAL, PROBE_BUSY, PROBE_IDLE, PROBE_IDLE_HEARD, PROBE_UNANSWERED, SLOW_START,
 };
 
-/// What the transport reports about a path.
+/// A connection that has carried this many bytes since its last probe is busy. The answer has the peer's loss.
+const BUSY_BYTES: u64 = 16 << 10;
+
+/// What the transport reports about a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Observation {
-    /// Packets received since the connection began; any growth is a sign of life.
-    pub received: u64,
+    /// When the peer last showed that it hears this end. Over QUIC, that takes an acknowledgement.
+    pub answered_at: Option<Instant>,
+    /// When a flow last sent something.
+    pub written_at: Option<Instant>,
+    /// The bytes of both directions so far.
+    pub bytes: u64,
     /// Smoothed round-trip time.
     pub rtt: Duration,
-    /// Open streams.
-    pub streams: usize,
 }
 
 /// What the shell is to do.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "kebab-case")]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PathAction {
-    /// Send something that must be acknowledged.
+    /// Send something that must be answered.
     Probe,
+    /// An answer is late. The other connections to the cluster may share the cause.
+    Overdue,
+    /// Prefer other connections.
+    Doubt,
     /// Take no new streams; move what was not accepted yet.
     Eject,
     /// Take streams again.
     Return,
 }
 
-/// The health of one path.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum State {
+    /// No answer is overdue.
+    Answering,
+    /// A probe went out at this time, because an answer was overdue here or on another connection.
+    Asked(Instant),
+    Doubted,
+    Ejected,
+}
+
+/// Why a probe is wanted before its time.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ProbeReason {
+    /// Its answer has something of use, such as the peer's loss.
+    Report,
+    /// An answer on another connection to the cluster is overdue.
+    Alarm,
+}
+
+/// The health of one connection.
 #[derive(Debug, Clone)]
 pub struct PathHealth {
+    state: State,
     silence: Silence,
-    /// The longest time between probes while no stream is open.
-    idle_interval: Duration,
-    /// When the path was last alive.
-    alive_at: Instant,
-    /// When a probe was last requested.
+    rtt: Duration,
+    /// The longest time between probes.
+    probe_interval: Duration,
+    answered_at: Instant,
     probed_at: Instant,
-    /// Whether the path takes no new streams.
-    ejected: bool,
-    /// When it last returned.
+    bytes_at_probe: u64,
+    requested: Option<ProbeReason>,
+    /// When it last returned from an ejection.
     returned_at: Option<Instant>,
-    /// Whether it has answered a probe since then.
-    has_answered: bool,
 }
 
 impl PathHealth {
-    /// A path whose handshake has just ended.
+    /// A connection whose handshake has just ended.
     pub fn new(now: Instant) -> Self {
         Self {
-            silence: Silence::new(now, 0, TICK),
-            idle_interval: PROBE_IDLE_HEARD,
-            alive_at: now,
+            state: State::Answering,
+            silence: Silence::default(),
+            rtt: Duration::ZERO,
+            probe_interval: PROBE_IDLE_HEARD,
+            answered_at: now,
             probed_at: now,
-            ejected: false,
+            bytes_at_probe: 0,
+            requested: None,
             returned_at: None,
-            has_answered: true,
         }
     }
 
     /// A reverse connection, at the gateway that has dialled it. The other end cannot replace it.
     pub fn of_reverse_connection(now: Instant) -> Self {
-        Self { idle_interval: HEARTBEAT_INTERVAL, ..Self::new(now) }
+        Self { probe_interval: HEARTBEAT_INTERVAL, ..Self::new(now) }
     }
 
-    /// Takes an observation; called every 100 ms or so. Returns what to do, in order.
+    /// Takes an observation, and returns what to do. Call it at [`Self::deadline`], and without one after the next write.
     pub fn observe(&mut self, now: Instant, observation: Observation) -> Vec<PathAction> {
         let mut actions = Vec::new();
-        if self.silence.observe(now, observation.received) {
-            self.alive_at = now;
-            if self.ejected && self.has_answered {
-                self.ejected = false;
-                self.has_answered = false;
+        self.rtt = observation.rtt;
+        self.silence.observe(now);
+
+        if let Some(answered_at) = observation.answered_at.filter(|at| *at > self.answered_at) {
+            self.answered_at = answered_at;
+            self.silence.record_answer();
+            if std::mem::replace(&mut self.state, State::Answering) == State::Ejected {
                 self.returned_at = Some(now);
                 actions.push(PathAction::Return);
             }
         }
-        if !self.ejected && self.silence(now) >= EJECT_MIN.max(observation.rtt * 4) {
-            self.ejected = true;
-            actions.push(PathAction::Eject);
+        if let Some(written_at) = observation.written_at.filter(|at| *at > self.answered_at) {
+            self.silence.expect_answer(written_at);
         }
-        if self.is_probe_due(now, observation.streams) {
+
+        let requested = self.requested.take();
+        let was_answering = self.state == State::Answering;
+        actions.extend(self.escalate(now));
+        if self.state == State::Answering && requested == Some(ProbeReason::Alarm) {
+            self.state = State::Asked(now);
+        }
+
+        let has_question = was_answering && self.state != State::Answering;
+        if has_question || requested.is_some() || self.is_probe_due(now, observation.bytes) {
             self.probed_at = now;
+            self.bytes_at_probe = observation.bytes;
             self.silence.expect_answer(now);
             actions.push(PathAction::Probe);
+        }
+
+        if let Some(deadline) = self.deadline(now) {
+            self.silence.plan(deadline);
         }
         actions
     }
 
-    fn is_probe_due(&self, now: Instant, streams: usize) -> bool {
-        // While a probe is unanswered, no new one is sent before the usual interval is over.
-        let since_probe = now.duration_since(self.probed_at);
-        let unheard = now.duration_since(self.alive_at);
-        if streams > 0 || self.ejected {
-            since_probe >= PROBE_BUSY || (since_probe >= PROBE_IN_USE && unheard >= PROBE_IN_USE / 2)
-        } else {
-            since_probe >= self.idle_interval || since_probe.min(unheard) >= PROBE_IDLE
+    fn escalate(&mut self, now: Instant) -> Option<PathAction> {
+        let overdue = overdue_after(self.rtt);
+        let silence = self.silence.length(now);
+        let (state, action) = match self.state {
+            State::Answering if silence >= overdue => (State::Asked(now), PathAction::Overdue),
+            State::Asked(at) if now >= at + overdue => (State::Doubted, PathAction::Doubt),
+            State::Doubted if silence >= self.ejected_after() => (State::Ejected, PathAction::Eject),
+            _ => return None,
+        };
+        self.state = state;
+        Some(action)
+    }
+
+    fn ejected_after(&self) -> Duration {
+        EJECT_MIN.max(self.rtt * 4)
+    }
+
+    /// What the guarantee leaves beside the last answer and two overdue ones. A look knows only the latest write, so a
+    /// silence can have begun this much earlier than it seems.
+    fn spare_time(&self) -> Duration {
+        DOUBT_WITHIN.max(self.rtt * 4).saturating_sub(self.rtt + overdue_after(self.rtt) * 2)
+    }
+
+    fn is_probe_due(&self, now: Instant, bytes: u64) -> bool {
+        let is_busy = bytes.saturating_sub(self.bytes_at_probe) >= BUSY_BYTES;
+        now >= self.next_probe() || (is_busy && now >= self.probed_at + PROBE_BUSY)
+    }
+
+    /// When a connection without traffic is probed.
+    pub fn next_probe(&self) -> Instant {
+        match self.state {
+            State::Doubted | State::Ejected => self.probed_at + PROBE_UNANSWERED,
+            State::Answering | State::Asked(_) => {
+                (self.probed_at + self.probe_interval).min(self.probed_at.max(self.answered_at) + PROBE_IDLE)
+            }
         }
     }
 
-    /// The peer has answered a probe, so packets pass in both directions.
-    pub fn record_answer(&mut self) {
-        self.has_answered = true;
+    /// When to look for the answer that is due. `None` if none is.
+    pub fn deadline(&self, now: Instant) -> Option<Instant> {
+        let since = self.silence.since()?;
+        let overdue = overdue_after(self.rtt);
+        Some(match self.state {
+            State::Answering => (since + overdue).min(now + self.spare_time()),
+            State::Asked(at) => at + overdue,
+            // An acknowledgement wakes nobody, and should end the doubt soon.
+            State::Doubted => (now + overdue).min(since + self.ejected_after()),
+            State::Ejected => self.next_probe(),
+        })
     }
 
-    /// A stream was opened: its header must be acknowledged, so the timeout starts now.
-    pub fn opened_stream(&mut self, now: Instant) {
-        self.silence.expect_answer(now);
-    }
-
-    /// Another connection to the same gateway is unresponsive: checks now whether this one is too.
-    pub fn request_probe(&mut self, now: Instant) {
-        let recent =
-            now.duration_since(self.probed_at) < PROBE_IN_USE || now.duration_since(self.alive_at) < PROBE_IN_USE / 2;
-        if self.silence.length(now).is_none() && !recent {
-            // The next observation finds the probe overdue.
-            self.probed_at = now.checked_sub(self.idle_interval).unwrap_or(self.probed_at);
+    /// Makes the next observation send a probe, unless a recent one or a fresh answer says enough. Returns whether it will.
+    pub fn request_probe(&mut self, reason: ProbeReason, now: Instant) -> bool {
+        let is_needless = self.state != State::Answering
+            || now < self.probed_at + PROBE_UNANSWERED
+            || now < self.answered_at + overdue_after(self.rtt) / 2;
+        if !is_needless {
+            self.requested = self.requested.max(Some(reason));
         }
+        !is_needless
     }
 
-    /// Whether new streams may use the path.
+    /// Whether new streams may use the connection.
     pub fn is_usable(&self) -> bool {
-        !self.ejected
+        self.state != State::Ejected
     }
 
-    /// Time since data was sent without any response.
+    /// Whether any connection that answers is better.
+    pub fn is_doubted(&self) -> bool {
+        matches!(self.state, State::Doubted | State::Ejected)
+    }
+
+    /// For how long an answer has been due.
     pub fn silence(&self, now: Instant) -> Duration {
-        self.silence.length(now).unwrap_or_default()
+        self.silence.length(now)
     }
 
-    /// The share of streams, 0.1 to 1: a returned path starts slowly.
+    /// The share of streams, 0.1 to 1: a returned connection starts slowly.
     pub fn share(&self, now: Instant) -> f64 {
         let Some(returned) = self.returned_at else { return 1.0 };
         (now.duration_since(returned).as_secs_f64() / SLOW_START.as_secs_f64()).clamp(0.1, 1.0)
@@ -149,170 +221,4 @@ impl PathHealth {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// Runs ticks until `end` with packets arriving while `alive(ms)`, and returns the actions with their milliseconds.
-    fn run(streams: usize, rtt_ms: u64, end_ms: u64, alive: impl Fn(u64) -> bool) -> Vec<(u64, PathAction)> {
-        let start = Instant::now();
-        let mut health = PathHealth::new(start);
-        let (mut received, mut answered, mut log) = (0, false, Vec::new());
-        for ms in (0..=end_ms).step_by(TICK.as_millis() as usize) {
-            // A live path answers what was sent in the tick before.
-            if alive(ms) && (streams > 0 || answered) {
-                received += 1;
-            }
-            let observation = Observation { received, rtt: Duration::from_millis(rtt_ms), streams };
-            let actions = health.observe(start + Duration::from_millis(ms), observation);
-            answered = actions.contains(&PathAction::Probe);
-            log.extend(actions.into_iter().map(|action| (ms, action)));
-        }
-        log
-    }
-
-    fn first(log: &[(u64, PathAction)], wanted: PathAction) -> Option<u64> {
-        log.iter().find(|(_, action)| *action == wanted).map(|(ms, _)| *ms)
-    }
-
-    #[test]
-    fn a_busy_path_is_probed_now_and_then_for_a_drain_of_its_gateway() {
-        let log = run(3, 1, 10_000, |_| true);
-        let probes: Vec<u64> = log.iter().map(|(ms, _)| *ms).collect();
-        assert_eq!(probes, [2_000, 4_000, 6_000, 8_000, 10_000], "{log:?}");
-    }
-
-    #[test]
-    fn a_path_in_use_that_dies_is_ejected_within_two_seconds_and_returns() {
-        let log = run(3, 1, 10_000, |ms| !(2_000..6_000).contains(&ms));
-        let ejected = first(&log, PathAction::Eject).expect("ejected");
-        assert!((3_000..=4_000).contains(&ejected), "ejected at {ejected} ms");
-        assert_eq!(first(&log, PathAction::Return), Some(6_000));
-    }
-
-    #[test]
-    fn the_packets_of_a_peer_that_hears_nothing_bring_a_path_back_only_once() {
-        let start = Instant::now();
-        let mut health = PathHealth::new(start);
-        let mut returns = Vec::new();
-        for ms in (0..62_000).step_by(100) {
-            if ms == 60_000 {
-                health.record_answer();
-            }
-            let observation = Observation { received: ms / 3_000, rtt: Duration::from_millis(1), streams: 1 };
-            if health.observe(start + Duration::from_millis(ms), observation).contains(&PathAction::Return) {
-                returns.push(ms);
-            }
-        }
-        assert_eq!(returns, [3_000, 60_000]);
-    }
-
-    #[test]
-    fn a_long_round_trip_is_no_silence() {
-        let log = run(3, 400, 10_000, |ms| !(2_000..3_400).contains(&ms));
-        assert_eq!(first(&log, PathAction::Eject), None);
-    }
-
-    #[test]
-    fn an_idle_path_is_probed_every_five_seconds_and_never_ejected_while_it_answers() {
-        let log = run(0, 1, 30_000, |_| true);
-        assert_eq!(first(&log, PathAction::Eject), None);
-        assert!((5..=6).contains(&log.len()), "{log:?}");
-    }
-
-    #[test]
-    fn an_idle_path_that_died_is_found_out_by_its_next_probe() {
-        let log = run(0, 1, 12_000, |ms| ms < 1_000);
-        let ejected = first(&log, PathAction::Eject).expect("ejected");
-        assert!(ejected <= 7_000, "ejected at {ejected} ms");
-    }
-
-    /// A path on which a heartbeat arrives every two seconds, and which answers probes, until it dies.
-    fn run_with_heartbeats(dies_ms: u64, first_stream_ms: u64, end_ms: u64) -> Vec<(u64, PathAction)> {
-        let start = Instant::now();
-        let mut health = PathHealth::new(start);
-        let mut received = 0;
-        let mut log = Vec::new();
-        for ms in (100..=end_ms).step_by(100) {
-            let is_answer = log.last() == Some(&(ms - 100, PathAction::Probe));
-            received += u64::from(ms <= dies_ms && (ms % 2_000 == 0 || is_answer));
-            let observation = Observation { received, rtt: TICK, streams: (ms >= first_stream_ms).into() };
-            let actions = health.observe(start + Duration::from_millis(ms), observation);
-            log.extend(actions.into_iter().map(|action| (ms, action)));
-        }
-        log
-    }
-
-    #[test]
-    fn heartbeats_replace_most_probes_of_an_idle_path() {
-        let log = run_with_heartbeats(u64::MAX, u64::MAX, 300_000);
-        assert_eq!(log, [(120_000, PathAction::Probe), (240_000, PathAction::Probe)]);
-    }
-
-    #[test]
-    fn a_path_whose_heartbeats_end_is_ejected_after_six_seconds_or_a_second_after_its_first_stream() {
-        for (first_stream_ms, ejected_ms) in [(u64::MAX, 36_000), (30_500, 31_500)] {
-            let log = run_with_heartbeats(30_000, first_stream_ms, 40_000);
-            assert_eq!(first(&log, PathAction::Eject), Some(ejected_ms), "{log:?}");
-        }
-    }
-
-    #[test]
-    fn a_suspected_path_is_probed_at_once_and_not_again_and_again() {
-        let start = Instant::now();
-        let mut health = PathHealth::new(start);
-        let observation = Observation { received: 0, rtt: TICK, streams: 0 };
-        let mut probes = Vec::new();
-        for ms in (0..2_000).step_by(100) {
-            let now = start + Duration::from_millis(ms);
-            if ms >= 1_000 {
-                health.request_probe(now);
-            }
-            if health.observe(now, observation).contains(&PathAction::Probe) {
-                probes.push(ms);
-            }
-        }
-        assert_eq!(probes, [1_000]);
-        assert!(health.observe(start + EJECT_MIN * 2, observation).contains(&PathAction::Eject));
-    }
-
-    #[test]
-    fn a_process_that_was_stopped_itself_ejects_no_path_that_answers_as_soon_as_it_runs_again() {
-        // Stopped once, and with so little CPU that it observes only now and then.
-        for gaps in [&[5_000, 100, 100, 100][..], &[900, 900, 900, 900, 900]] {
-            let start = Instant::now();
-            let (mut health, mut now) = (PathHealth::new(start), start);
-            for (turn, gap) in gaps.iter().enumerate() {
-                health.opened_stream(now);
-                now += Duration::from_millis(*gap);
-                // Packets that arrived meanwhile are read only after the first observation.
-                let observation = Observation { received: u64::try_from(turn).unwrap(), rtt: TICK, streams: 1 };
-                let actions = health.observe(now, observation);
-                assert!(!actions.contains(&PathAction::Eject), "{gaps:?}, turn {turn}");
-            }
-        }
-    }
-
-    #[test]
-    fn a_path_that_is_dead_is_ejected_however_seldom_the_process_runs() {
-        let start = Instant::now();
-        let (mut health, observation) = (PathHealth::new(start), Observation { received: 0, rtt: TICK, streams: 1 });
-        health.opened_stream(start);
-        let looks =
-            (1..).find(|look| health.observe(start + EJECT_MIN * 2 * *look, observation).contains(&PathAction::Eject));
-        assert_eq!(looks, Some(4), "300 ms of silence each");
-    }
-
-    #[test]
-    fn a_returned_path_starts_slowly() {
-        let start = Instant::now();
-        let mut health = PathHealth::new(start);
-        health.opened_stream(start);
-        let observation = |received| Observation { received, rtt: TICK, streams: 1 };
-        let look = |n: u32| health.observe(start + TICK * n, observation(0));
-        assert!((1..=10).flat_map(look).any(|action| action == PathAction::Eject));
-        assert!(!health.is_usable());
-        assert!(health.observe(start + EJECT_MIN * 2, observation(1)).contains(&PathAction::Return));
-        assert!(health.share(start + EJECT_MIN * 2) < 0.2);
-        assert!((health.share(start + EJECT_MIN * 2 + SLOW_START) - 1.0).abs() < f64::EPSILON);
-    }
-}
+mod tests;

@@ -44,8 +44,8 @@ pub struct NewInnerConnection {
 
 /// Returns for how long a new inner connection may get requests, or `None` if no limit is needed.
 ///
-/// An idle inner connection saves its next request a round trip. It also takes a stream, and makes the gateways probe
-/// their connection ten times as often, which a site that pays for its traffic would notice.
+/// An idle inner connection saves its next request a round trip. It also takes a stream and is pinged, which a site
+/// that pays for its traffic would notice.
 pub fn inner_lifetime_limit(connection: NewInnerConnection) -> Option<Duration> {
     let NewInnerConnection { streams, involves_site, is_unmeshed } = connection;
     (involves_site || is_unmeshed || streams > CROWDED_STREAMS).then_some(INNER_LIFETIME)

@@ -1,42 +1,54 @@
-//! Measures how long a peer has sent nothing while an answer was due. Tunnels and HTTP/2 connections both use it.
+//! When an answer is overdue, and for how long a peer has owed one. Tunnels and HTTP/2 connections both use it.
 
 use std::time::{Duration, Instant};
 
-use crate::timers::OBSERVATION_SLACK;
+use crate::timers::{OBSERVATION_SLACK, OVERDUE_MIN, OVERDUE_SLACK};
+
+/// How long an answer may take on a hop with this round trip. A proxy then asks, and doubts the hop when that answer is
+/// overdue too.
+pub fn overdue_after(round_trip: Duration) -> Duration {
+    OVERDUE_MIN.max(round_trip + OVERDUE_SLACK)
+}
 
 /// Time in which this process did not run does not count, because the answer may be waiting to be read.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub struct Silence {
-    received: u64,
     /// When the oldest data without an answer was sent.
     waiting_since: Option<Instant>,
-    observed_at: Instant,
-    tick: Duration,
+    /// When the process meant to look again.
+    planned_at: Option<Instant>,
 }
 
 impl Silence {
-    /// For a connection that is observed once in each `tick`. `received` counts its packets, bytes or reads.
-    pub fn new(now: Instant, received: u64, tick: Duration) -> Self {
-        Self { received, waiting_since: None, observed_at: now, tick }
-    }
-
     /// Something was sent that the peer must answer.
-    pub fn expect_answer(&mut self, now: Instant) {
-        self.waiting_since.get_or_insert(now);
+    pub fn expect_answer(&mut self, sent_at: Instant) {
+        self.waiting_since.get_or_insert(sent_at);
     }
 
-    /// Returns whether anything has arrived since the last observation. That counts as an answer, because the real one may
-    /// wait behind a download.
-    pub fn observe(&mut self, now: Instant, received: u64) -> bool {
-        let stopped = now.duration_since(self.observed_at).saturating_sub(self.tick + OBSERVATION_SLACK);
-        let is_alive = std::mem::replace(&mut self.received, received) != received;
-        self.waiting_since = self.waiting_since.filter(|_| !is_alive).map(|since| (since + stopped).min(now));
-        self.observed_at = now;
-        is_alive
+    /// Ends the silence.
+    pub fn record_answer(&mut self) {
+        self.waiting_since = None;
+    }
+
+    /// Notes when [`Self::observe`] will be called at the latest.
+    pub fn plan(&mut self, at: Instant) {
+        self.planned_at = Some(at);
+    }
+
+    /// Takes out the time by which this call is late.
+    pub fn observe(&mut self, now: Instant) {
+        let late = self.planned_at.take().map(|at| now.saturating_duration_since(at)).unwrap_or_default();
+        let stopped = late.saturating_sub(OBSERVATION_SLACK);
+        self.waiting_since = self.waiting_since.map(|since| (since + stopped).min(now));
     }
 
     /// `None` if no answer is due.
-    pub fn length(&self, now: Instant) -> Option<Duration> {
-        self.waiting_since.map(|since| now.duration_since(since))
+    pub fn since(&self) -> Option<Instant> {
+        self.waiting_since
+    }
+
+    /// Zero if no answer is due.
+    pub fn length(&self, now: Instant) -> Duration {
+        self.waiting_since.map(|since| now.saturating_duration_since(since)).unwrap_or_default()
     }
 }

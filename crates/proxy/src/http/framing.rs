@@ -38,6 +38,7 @@ pub(crate) fn reframe_http1_response<B>(
             message,
             denial: None,
             alert: None,
+            is_outdone: false,
         });
     }
     if no_content || is_coded {

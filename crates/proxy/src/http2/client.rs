@@ -53,7 +53,7 @@ pub(crate) struct ClientState {
     pub(crate) has_settings: CancellationToken,
     /// Cancelled when the connection has ended.
     pub(crate) ended: CancellationToken,
-    watchdog: Option<Arc<Watchdog>>,
+    pub(crate) watchdog: Option<Arc<Watchdog>>,
     /// Open streams may continue, but none may begin.
     is_retired: AtomicBool,
     abort: CancellationToken,
@@ -80,8 +80,8 @@ impl H2Client {
         builder.initial_max_send_streams(INITIAL_STREAMS);
         let liveness = Liveness::new(settings.pings, settings.is_removed.clone());
         let mut io = PeerIo::new(io, Arc::clone(&liveness), settings.linger);
-        if let Some(watchdog) = &settings.watchdog {
-            io.drop_backlog(window.meter.clone(), watchdog.timeouts.late_after);
+        if let Some(inner) = settings.watchdog.as_ref().and_then(|it| it.inner.as_ref()) {
+            io.drop_backlog(window.meter.clone(), inner.timeouts.late_after);
         }
         let io: BoxedIo = Box::new(io);
         let (requests, mut connection) = builder.handshake(Corked::new(io)).await?;
@@ -120,7 +120,7 @@ impl H2Client {
                 result = window.drive(&mut connection) => {
                     if let Err(error) = result {
                         tracing::debug!(%error, "HTTP/2 connection failed");
-                        state.watchdog.iter().for_each(|watchdog| watchdog.all.raise_alarm());
+                        state.watchdog.iter().flat_map(|it| &it.inner).for_each(|inner| inner.all.raise_alarm());
                     }
                 }
                 () = when_woken(pinged) => {
@@ -149,6 +149,11 @@ impl H2Client {
     pub(crate) fn has_room(&self, leased: usize) -> bool {
         // A peer that allows none gets one that waits, not a new connection for each request.
         leased < self.requests.current_max_send_streams().clamp(1, STREAMS_MAX)
+    }
+
+    /// Whether a ping on this connection is overdue.
+    pub(crate) fn is_doubted(&self) -> bool {
+        self.state.watchdog.as_ref().is_some_and(|it| it.is_doubted())
     }
 
     /// Resolves when the peer has not answered for a short time.
@@ -186,7 +191,7 @@ impl ClientState {
 
     async fn watch(&self) {
         match &self.watchdog {
-            // Boxed, because most connections have none.
+            // Boxed, because some connections have none.
             Some(watchdog) => Box::pin(watchdog.run(&self.liveness, &self.meter)).await,
             None => std::future::pending().await,
         }

@@ -219,18 +219,25 @@ impl Liveness {
         }
     }
 
-    /// Pings the peer. Until it answers, `is_dead` judges its silence after each `tick`.
+    /// Pings the peer. Until it answers, `is_dead` judges its silence after each `tick`. Other bytes end a silence too,
+    /// because the answer may wait behind a download.
     pub(super) async fn answers(&self, tick: Duration, mut is_dead: impl FnMut(Duration) -> bool) -> bool {
         let now = || Instant::now().into_std();
-        let mut silence = Silence::new(now(), self.reads(), tick);
+        let mut silence = Silence::default();
         let mut answer = pin!(self.ping());
         loop {
+            let reads = self.reads();
             silence.expect_answer(now());
+            silence.plan(now() + tick);
             if timeout(tick, &mut answer).await.is_ok() {
                 return true;
             }
-            silence.observe(now(), self.reads());
-            if silence.length(now()).is_some_and(&mut is_dead) {
+
+            silence.observe(now());
+            if self.reads() != reads {
+                silence.record_answer();
+            }
+            if is_dead(silence.length(now())) {
                 return false;
             }
         }

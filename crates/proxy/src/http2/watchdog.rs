@@ -1,22 +1,25 @@
-//! Checks an inner connection from end to end, when an answer is late or a stream was cancelled.
+//! Checks a connection to another proxy when an answer is overdue, or a stream was cancelled (ADR 54).
 //!
-//! The connection passes three hops, and perhaps lanes, of which the gateways watch only the tunnel. A ping shows whether one
-//! of them has stalled, and whether cancelled bytes wait on the way. A connection in neither doubt sends no pings.
+//! A proxy answers a ping itself, so that tells a silent peer from a slow application. An inner connection passes three
+//! hops, and perhaps lanes, of which the gateways watch only the tunnel. A connection that answers in time sends no pings.
 
 use std::fmt;
 use std::pin::pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use mesh::timers::{LONG_SILENCE, TICK};
+use futures_util::future::OptionFuture;
+use mesh::timers::{LONG_SILENCE, OVERDUE_MIN, TICK};
 use mesh::transport::StallTimeouts;
+use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::keep_alive::Liveness;
 use super::meter::ConnectionMeter;
 use crate::overload::pressure::is_memory_tight;
+use crate::transport::doubts::{DoubtTable, Subject};
 
 /// The least time between two checks of all connections.
 const ALARM_INTERVAL: Duration = Duration::from_secs(1);
@@ -45,87 +48,168 @@ impl WatchedConnections {
 
 /// The check of one connection.
 pub struct Watchdog {
-    pub(super) timeouts: StallTimeouts,
-    is_retired: AtomicBool,
-    pub(super) all: Arc<WatchedConnections>,
-    on_stall: Box<dyn Fn() + Send + Sync>,
+    doubts: DoubtTable,
+    /// What is doubted while a ping is overdue.
+    subject: Subject,
+    is_doubted: AtomicBool,
+    overdue_after: Duration,
     requested: Notify,
-    /// The connection's count of reads at its last request.
-    reads_at_request: AtomicU64,
+    /// The first request since the peer last sent anything.
+    question: Mutex<Option<Question>>,
+    /// Notified when an inner connection through this peer misses an answer.
+    asked: Notify,
+    pub(super) inner: Option<InnerWatch>,
+}
+
+#[derive(Clone, Copy)]
+struct Question {
+    asked_at: Instant,
+    /// The connection's count of reads at that time.
+    reads: u64,
+}
+
+/// What the check of a connection to another cluster does besides.
+pub(crate) struct InnerWatch {
+    pub(super) timeouts: StallTimeouts,
+    pub(super) all: Arc<WatchedConnections>,
+    /// The check of the connection to the local gateway.
+    gateway: Option<Arc<Watchdog>>,
+    on_stall: Box<dyn Fn() + Send + Sync>,
+    is_retired: AtomicBool,
 }
 
 impl fmt::Debug for Watchdog {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Watchdog").field("timeouts", &self.timeouts).finish_non_exhaustive()
+        f.debug_struct("Watchdog").field("subject", &self.subject).finish_non_exhaustive()
     }
 }
 
 impl Watchdog {
-    pub(crate) fn new(
-        round_trip: Duration,
-        all: Arc<WatchedConnections>,
-        on_stall: impl Fn() + Send + Sync + 'static,
-    ) -> Arc<Self> {
+    /// For a connection to a proxy in the local cluster.
+    pub(crate) fn local(doubts: DoubtTable, subject: Subject) -> Arc<Self> {
+        Self::new(doubts, subject, None)
+    }
+
+    /// For any connection; one to another cluster has `inner`.
+    pub(crate) fn new(doubts: DoubtTable, subject: Subject, inner: Option<InnerWatch>) -> Arc<Self> {
         Arc::new(Self {
-            timeouts: StallTimeouts::of(round_trip),
-            is_retired: AtomicBool::new(false),
-            all,
-            on_stall: Box::new(on_stall),
+            doubts,
+            subject,
+            is_doubted: AtomicBool::new(false),
+            overdue_after: inner.as_ref().map_or(OVERDUE_MIN, |it| it.timeouts.overdue_after),
             requested: Notify::new(),
-            reads_at_request: AtomicU64::new(0),
+            question: Mutex::default(),
+            asked: Notify::new(),
+            inner,
         })
     }
 
     pub(super) fn note_request(&self, peer: &Liveness) {
-        self.reads_at_request.store(peer.reads(), Ordering::Relaxed);
-        self.requested.notify_one();
+        let reads = peer.reads();
+        let mut question = self.question.lock();
+        if question.is_none() {
+            self.requested.notify_one();
+        }
+        if question.is_none_or(|it| it.reads != reads) {
+            *question = Some(Question { asked_at: Instant::now(), reads });
+        }
+    }
+
+    /// Whether a ping on this very connection is overdue.
+    pub(super) fn is_doubted(&self) -> bool {
+        self.is_doubted.load(Ordering::Acquire)
+    }
+
+    pub(super) fn is_retired(&self) -> bool {
+        self.inner.as_ref().is_some_and(|it| it.is_retired.load(Ordering::Relaxed))
     }
 
     /// Resolves when the connection is to be closed.
     pub(super) async fn run(&self, peer: &Liveness, meter: &ConnectionMeter) {
+        let Some(inner) = &self.inner else { return self.watch_answers(peer).await };
         tokio::select! {
             () = self.watch_answers(peer) => {}
-            () = self.watch_cancellations(peer, meter) => {}
+            () = inner.watch_cancellations(peer, meter) => {}
         }
     }
 
     async fn watch_answers(&self, peer: &Liveness) {
-        let mut alarm = self.all.alarm.subscribe();
+        let mut alarm = self.inner.as_ref().map(|it| it.all.alarm.subscribe());
         loop {
-            let mut may_raise_alarm = tokio::select! {
-                () = self.until_answer_is_late(peer) => true,
-                _ = alarm.changed() => false,
+            let is_first = tokio::select! {
+                () = self.until_answer_is_overdue(peer) => true,
+                () = self.asked.notified() => false,
+                Some(_) = OptionFuture::from(alarm.as_mut().map(watch::Receiver::changed)) => false,
             };
-            let is_dead = |silence| {
-                if peer.is_closing.load(Ordering::Relaxed) {
-                    return false;
-                }
-                if silence >= self.timeouts.late_after && std::mem::take(&mut may_raise_alarm) {
-                    self.all.raise_alarm();
-                }
-                // While memory is tight, this proxy may itself have stopped reading.
-                if silence >= self.timeouts.stalled_after && !peer.was_silent() && !is_memory_tight() {
-                    self.retire();
-                    (self.on_stall)();
-                    peer.set_silent();
-                }
-                silence >= LONG_SILENCE
-            };
-            if !peer.answers(TICK, is_dead).await {
+            if let Some(gateway) = self.inner.as_ref().and_then(|it| it.gateway.as_ref()) {
+                gateway.asked.notify_one();
+            }
+
+            let is_alive = self.ping(peer, is_first).await;
+            self.is_doubted.store(false, Ordering::Release);
+            if !is_alive {
                 return;
             }
         }
     }
 
-    async fn until_answer_is_late(&self, peer: &Liveness) {
+    /// Doubts the peer while the answer is overdue. The connection that `is_first` to notice alarms the others.
+    async fn ping(&self, peer: &Liveness, mut is_first: bool) -> bool {
+        let mut doubt = None;
+        let is_dead = |silence| {
+            let is_closing = peer.is_closing.load(Ordering::Relaxed);
+            // Once the peer counts as silent, the connection gets no streams and only a dial can tell more.
+            let is_doubted = silence >= self.overdue_after && !is_closing && !peer.was_silent();
+            self.is_doubted.store(is_doubted, Ordering::Release);
+            doubt = is_doubted.then(|| doubt.take().unwrap_or_else(|| self.doubts.raise(self.subject.clone())));
+
+            let Some(inner) = self.inner.as_ref().filter(|_| !is_closing) else { return false };
+            if is_doubted && std::mem::take(&mut is_first) {
+                inner.all.raise_alarm();
+            }
+            inner.judge(peer, silence)
+        };
+        peer.answers(self.overdue_after, is_dead).await
+    }
+
+    async fn until_answer_is_overdue(&self, peer: &Liveness) {
         loop {
-            self.requested.notified().await;
-            let reads = self.reads_at_request.load(Ordering::Relaxed);
-            sleep(self.timeouts.late_after).await;
-            if peer.reads() == reads {
-                return;
+            let deadline = {
+                let mut question = self.question.lock();
+                question.take_if(|it| it.reads != peer.reads());
+                if question.take_if(|it| it.asked_at.elapsed() >= self.overdue_after).is_some() {
+                    return;
+                }
+                question.map(|it| it.asked_at + self.overdue_after)
+            };
+            match deadline {
+                Some(deadline) => sleep_until(deadline).await,
+                None => self.requested.notified().await,
             }
         }
+    }
+}
+
+impl InnerWatch {
+    pub(crate) fn new(
+        round_trip: Duration,
+        all: Arc<WatchedConnections>,
+        gateway: Option<Arc<Watchdog>>,
+        on_stall: impl Fn() + Send + Sync + 'static,
+    ) -> Self {
+        let timeouts = StallTimeouts::of(round_trip);
+        Self { timeouts, all, gateway, on_stall: Box::new(on_stall), is_retired: AtomicBool::new(false) }
+    }
+
+    /// Retires a connection that has stalled. Returns whether it is dead.
+    fn judge(&self, peer: &Liveness, silence: Duration) -> bool {
+        // While memory is tight, this proxy may itself have stopped reading.
+        if silence >= self.timeouts.stalled_after_ping() && !peer.was_silent() && !is_memory_tight() {
+            self.retire();
+            (self.on_stall)();
+            peer.set_silent();
+        }
+        silence >= LONG_SILENCE
     }
 
     /// Never resolves.
@@ -143,10 +227,6 @@ impl Watchdog {
                 answer.await;
             }
         }
-    }
-
-    pub(super) fn is_retired(&self) -> bool {
-        self.is_retired.load(Ordering::Relaxed)
     }
 
     fn retire(&self) {

@@ -18,12 +18,14 @@ mod idle_budget;
 pub mod local;
 mod mover;
 pub mod origin;
+mod outliving;
 pub mod peer;
 pub mod plain;
 mod policy;
 pub(crate) mod preconnect;
 mod reported_paths;
 pub(crate) mod reuse;
+mod routes;
 mod servers;
 mod spread;
 pub mod tunnel_lease;
@@ -31,7 +33,7 @@ pub mod tunnel_lease;
 use std::collections::HashMap;
 use std::future::Future;
 use std::hash::Hash;
-use std::ops::Deref;
+use std::ops::{ControlFlow, Deref};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -40,6 +42,7 @@ use foldhash::fast::RandomState;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
+use self::outliving::{Orphans, Outliving};
 use crate::error::UpstreamError;
 use crate::io::workers;
 use aging::{Life, Usage};
@@ -55,6 +58,11 @@ const BULK_MEMORY: Duration = Duration::from_secs(60);
 pub trait Pooled: Send + Sync + 'static {
     /// Whether it accepts new requests.
     fn is_usable(&self) -> bool;
+
+    /// Whether it gets no requests for the moment, because it is in doubt and a new connection would not be.
+    fn is_set_aside(&self) -> bool {
+        false
+    }
 
     /// Whether its peer allows one more request at once, beside `leased` ones.
     fn has_room(&self, _leased: usize) -> bool {
@@ -95,10 +103,13 @@ struct Slot<C> {
     state: Mutex<SlotState<C>>,
     /// Notified when a connection was added, removed, or has capacity.
     changed: Notify,
+    orphans: Orphans,
 }
 
 struct SlotState<C> {
     connections: Vec<Arc<PooledConnection<C>>>,
+    /// The connections that were [set aside](Pooled::is_set_aside) when a caller last looked.
+    aside: Vec<Arc<PooledConnection<C>>>,
     dialling: usize,
     /// The last failed dial, for the callers that waited for it.
     failed: Option<(Instant, UpstreamError)>,
@@ -113,6 +124,19 @@ struct SlotState<C> {
 }
 
 impl<C: Pooled> SlotState<C> {
+    /// Leaves in `connections` those that may get a request now. Removed ones live on through their leases.
+    fn refresh(&mut self, is_usable: impl Fn(&PooledConnection<C>) -> bool) {
+        let connections = self.all();
+        connections.retain(|member| is_usable(member));
+        self.aside = Vec::from_iter(connections.extract_if(.., |member| member.connection.is_set_aside()));
+    }
+
+    /// All connections, until the next [`Self::refresh`].
+    fn all(&mut self) -> &mut Vec<Arc<PooledConnection<C>>> {
+        self.connections.append(&mut self.aside);
+        &mut self.connections
+    }
+
     fn close_unused(&mut self, now: Instant) {
         let usages = Vec::from_iter(self.connections.iter().map(|member| member.usage(now)));
         let mut stays = aging::stay_open(&usages).into_iter();
@@ -252,21 +276,21 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
     }
 
     /// Like `get`, but under the policy of this destination.
-    pub fn get_with_policy<D, F>(
-        &self,
-        key: &K,
-        policy: Policy,
-        dial: D,
-    ) -> impl Future<Output = Result<Lease<C>, UpstreamError>>
+    pub async fn get_with_policy<D, F>(&self, key: &K, policy: Policy, dial: D) -> Result<Lease<C>, UpstreamError>
     where
         D: FnOnce() -> F,
         F: Future<Output = Result<C, UpstreamError>>,
     {
-        self.get_sparing(key, policy, &[], dial)
+        match acquire(&policy, self.slot(key), &[]).await? {
+            ControlFlow::Break(lease) => Ok(lease),
+            // Boxed: a handshake is large and rare, and every request would carry room for it.
+            ControlFlow::Continue(guard) => guard.slot.end_dial(&policy, Box::pin(dial()).await),
+        }
     }
 
-    /// Like `get_with_policy`, but takes no open connection to the `spared` pods.
-    pub(crate) async fn get_sparing<D, F>(
+    /// Like `get_with_policy`, but the dial may [outlive](outliving) its caller. Takes no open connection to the `spared`
+    /// pods.
+    pub(crate) async fn get_outliving<D, F>(
         &self,
         key: &K,
         policy: Policy,
@@ -275,40 +299,18 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
     ) -> Result<Lease<C>, UpstreamError>
     where
         D: FnOnce() -> F,
-        F: Future<Output = Result<C, UpstreamError>>,
+        F: Future<Output = Result<C, UpstreamError>> + Send + 'static,
     {
-        let slot = self.slot(key);
-        let began = Instant::now();
-        let guard = loop {
-            let changed = slot.changed.notified();
-            tokio::pin!(changed);
-            changed.as_mut().enable();
-            match try_acquire(&policy, &slot, spared, began) {
-                AcquireStep::Use(lease) => return Ok(lease),
-                AcquireStep::Dial(guard) => break guard,
-                AcquireStep::Fail(error) => return Err(error),
-                AcquireStep::Wait => changed.await,
-            }
-        };
-
-        // Boxed: a handshake is large and rare, and every request would carry room for it.
-        match Box::pin(dial()).await {
-            Ok(connection) => {
-                let lease = slot.admit_leased(&policy, connection);
-                drop(guard);
-                Ok(lease)
-            }
-            Err(error) => {
-                slot.fail(&error);
-                Err(error)
-            }
+        match acquire(&policy, self.slot(key), spared).await? {
+            ControlFlow::Break(lease) => Ok(lease),
+            ControlFlow::Continue(guard) => guard.slot.dial_outliving(policy, dial()).await,
         }
     }
 
     /// Gives no more requests to some connections of some destinations. Those in flight continue.
     pub fn evict(&self, destinations: impl Fn(&K) -> bool, selected: impl Fn(&C) -> bool) {
         for (_, slot) in self.slots.lock().iter().filter(|((_, key), _)| destinations(key)) {
-            slot.state.lock().connections.retain(|member| !selected(&member.connection));
+            slot.state.lock().all().retain(|member| !selected(&member.connection));
             slot.changed.notify_waiters();
         }
     }
@@ -320,7 +322,7 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
         slots.retain(|_, slot| {
             let mut state = slot.state.lock();
             state.note_bulk();
-            state.connections.retain(|member| member.is_usable(now));
+            state.all().retain(|member| member.is_usable(now));
             state.close_unused(now);
 
             // A caller that waits or dials holds the slot.
@@ -332,9 +334,27 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
     /// Every connection with its destination and what is in flight on it.
     pub fn for_each(&self, mut visit: impl FnMut(&K, &C, usize)) {
         for ((_, key), slot) in &*self.slots.lock() {
-            for member in &slot.state.lock().connections {
+            for member in &*slot.state.lock().all() {
                 visit(key, &member.connection, member.active());
             }
+        }
+    }
+}
+
+/// Waits for a lease, or for the caller's turn to dial.
+async fn acquire<C: Pooled>(
+    policy: &Policy,
+    slot: Arc<Slot<C>>,
+    spared: &[String],
+) -> Result<ControlFlow<Lease<C>, DialGuard<C>>, UpstreamError> {
+    let began = Instant::now();
+    loop {
+        let changed = slot.changed.notified();
+        match try_acquire(policy, &slot, spared, began) {
+            AcquireStep::Use(lease) => return Ok(ControlFlow::Break(lease)),
+            AcquireStep::Dial(guard) => return Ok(ControlFlow::Continue(guard)),
+            AcquireStep::Fail(error) => return Err(error),
+            AcquireStep::Wait => changed.await,
         }
     }
 }
@@ -342,8 +362,7 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
 fn try_acquire<C: Pooled>(policy: &Policy, slot: &Arc<Slot<C>>, spared: &[String], began: Instant) -> AcquireStep<C> {
     let now = Instant::now();
     let mut state = slot.state.lock();
-    // Connections in use live on through their leases.
-    state.connections.retain(|member| member.is_usable(now) && member.has_requests_left(policy));
+    state.refresh(|member| member.is_usable(now) && member.has_requests_left(policy));
     let allowed = state.connections.iter().filter(|member| !member.leads_to(spared));
     let with_room = allowed.filter(|member| member.connection.has_room(member.active()));
     let best = with_room.min_by_key(|member| member.active()).cloned();
@@ -374,6 +393,7 @@ impl<C: Pooled> Slot<C> {
     fn empty() -> Arc<Self> {
         let state = SlotState {
             connections: Vec::new(),
+            aside: Vec::new(),
             dialling: 0,
             failed: None,
             found_no_new_pod: None,
@@ -381,7 +401,7 @@ impl<C: Pooled> Slot<C> {
             carried_bulk_at: None,
             pod_count: 0,
         };
-        Arc::new(Self { state: Mutex::new(state), changed: Notify::new() })
+        Arc::new(Self { state: Mutex::new(state), changed: Notify::new(), orphans: Orphans::new() })
     }
 
     fn lease(self: &Arc<Self>, member: &Arc<PooledConnection<C>>) -> Lease<C> {
@@ -409,6 +429,25 @@ impl<C: Pooled> Slot<C> {
         let mut state = self.state.lock();
         (state.failed, state.progressed_at) = (None, Instant::now());
         state.connections.push(member.clone());
+    }
+
+    /// Leases a new connection, or reports the failure of its dial.
+    fn end_dial(
+        self: &Arc<Self>,
+        policy: &Policy,
+        dialled: Result<C, UpstreamError>,
+    ) -> Result<Lease<C>, UpstreamError> {
+        dialled.map(|connection| self.admit_leased(policy, connection)).inspect_err(|error| self.fail(error))
+    }
+
+    /// The connection joins the pool although its caller may have left.
+    fn dial_outliving(
+        self: &Arc<Self>,
+        policy: Policy,
+        dial: impl Future<Output = Result<C, UpstreamError>> + Send + 'static,
+    ) -> Outliving<Result<Lease<C>, UpstreamError>> {
+        let slot = Arc::clone(self);
+        self.orphans.adopt(async move { slot.end_dial(&policy, dial.await) })
     }
 
     /// Reports a failed dial to the callers that wait.

@@ -199,7 +199,8 @@ async fn a_connection_to_a_gateway_closes_when_neither_the_pool_nor_a_flow_needs
         hbone::serve(tls, &hbone::Settings::default(), Default::default(), keep_open).await
     });
     let credentials = world.credentials("east", &id("east", "web"));
-    let gateways = Gateways::new(credentials, dial::Dialer::unmarked(), Arc::new(Arc::default), Arc::new(|_, _| {}));
+    let gateways =
+        Arc::new(Gateways::new(credentials, dial::Dialer::unmarked(), Arc::new(Arc::default), Arc::new(|_, _| {})));
     gateways.open(&gateway, "a:1", Vec::new(), LIMIT).await.unwrap().connecting.answer.await.unwrap();
     drop(gateways);
     timeout(LIMIT / 3, served).await.expect("the connection is still open").unwrap().unwrap();

@@ -183,12 +183,12 @@ async fn a_gateway_without_path_events_is_still_left_when_its_root_is_removed() 
     let svid = world.svid("east", &id("east", "web"), Duration::from_secs(3600));
     let (_kept, svid) = tokio::sync::watch::channel(Some(Arc::new(svid)));
     let (trusted, bundles) = tokio::sync::watch::channel(Arc::new(world.bundles()));
-    let gateways = Gateways::new(
+    let gateways = Arc::new(Gateways::new(
         Credentials::new(svid, bundles),
         dial::Dialer::unmarked(),
         Arc::new(Arc::default),
         Arc::new(|_, _| {}),
-    );
+    ));
     let _first = gateways.open(&gateway, "a:1", Vec::new(), TEST_TIMEOUT).await.unwrap();
     ended.recv().await.unwrap();
     // Its response comes after the end of the events.

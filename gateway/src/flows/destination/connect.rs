@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use mesh::model::Denial;
-use mesh::timers::POD_DIAL_TIMEOUT;
+use mesh::timers::{OVERDUE_MIN, POD_DIAL_TIMEOUT};
 use mesh::transport::EndpointCandidate;
 use proxy::transport::health::LoadGuard;
 use tokio::io::AsyncWriteExt;
@@ -11,6 +11,7 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use crate::flows::context::Context;
+use crate::tunnel::happy_eyeballs::race;
 
 /// How many endpoints are tried for one stream.
 const DIAL_ATTEMPTS: usize = 3;
@@ -34,24 +35,35 @@ impl ConnectedEndpoint {
     }
 }
 
-/// Connects to the first endpoint, or the next if that one fails.
+/// Connects to the first endpoint. If that one fails or its answer is overdue, the next is dialled too.
 pub(super) async fn dial(
     context: &Context,
-    candidates: Vec<EndpointCandidate>,
+    mut candidates: Vec<EndpointCandidate>,
 ) -> Result<ConnectedEndpoint, (Denial, String)> {
-    let mut last = (Denial::NoEndpoint, String::new());
-    for candidate in candidates.into_iter().take(DIAL_ATTEMPTS) {
-        let active_stream = context.endpoints.begin_stream(candidate.address);
-        let why = match timeout(POD_DIAL_TIMEOUT, (context.dial)(candidate.address)).await {
-            Ok(Ok(stream)) => {
-                return Ok(ConnectedEndpoint { candidate, stream, has_datagrams: false, active_stream, sent: 0 });
-            }
-            Ok(Err(error)) => error.to_string(),
-            Err(_) => "timed out".to_owned(),
-        };
-        context.endpoints.record_failure(candidate.address, Instant::now());
-        tracing::info!(endpoint = candidate.endpoint, address = %candidate.address, why, "cannot reach the endpoint");
-        last = (Denial::EndpointUnreachable, format!("{} at {}: {why}", candidate.endpoint, candidate.address));
+    candidates.truncate(DIAL_ATTEMPTS);
+    let attempts = Vec::from_iter(candidates.iter().map(|candidate| dial_one(context, candidate)));
+    let connected = race(attempts.into_iter(), OVERDUE_MIN).await.map_err(|mut errors| {
+        errors.pop().map_or((Denial::NoEndpoint, String::new()), |last| (Denial::EndpointUnreachable, last))
+    })?;
+
+    for overtaken in candidates.iter().take_while(|it| it.address != connected.candidate.address) {
+        context.endpoints.record_failure(overtaken.address, Instant::now());
     }
-    Err(last)
+    Ok(connected)
+}
+
+async fn dial_one(context: &Context, candidate: &EndpointCandidate) -> Result<ConnectedEndpoint, String> {
+    let active_stream = context.endpoints.begin_stream(candidate.address);
+    let why = match timeout(POD_DIAL_TIMEOUT, (context.dial)(candidate.address)).await {
+        Ok(Ok(stream)) => {
+            let candidate = candidate.clone();
+            return Ok(ConnectedEndpoint { candidate, stream, has_datagrams: false, active_stream, sent: 0 });
+        }
+        Ok(Err(error)) => error.to_string(),
+        Err(_) => "timed out".to_owned(),
+    };
+
+    context.endpoints.record_failure(candidate.address, Instant::now());
+    tracing::info!(endpoint = candidate.endpoint, address = %candidate.address, why, "cannot reach the endpoint");
+    Err(format!("{} at {}: {why}", candidate.endpoint, candidate.address))
 }

@@ -11,15 +11,15 @@ use std::time::Instant;
 
 use admin_api::gateway::ReverseRow;
 use mesh::model::HolderEpoch;
-use mesh::timers::TICK;
 use mesh::transport::{Transport, TransportChoice, TransportObservation, needs_reverse_connections};
 use parking_lot::{Mutex, MutexGuard};
+use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::flows::context::Context;
 use crate::paths::Target;
 use crate::paths::redial::Redial;
-use crate::tunnel::ticks::next_tick;
+use crate::tunnel::ticks::until;
 use connection::ReverseConnection;
 
 type Diallers = BTreeMap<Target, (Arc<Dialler>, AbortOnDropHandle<()>)>;
@@ -48,11 +48,13 @@ impl ReverseConnections {
             diallers.retain(|target, _| targets.contains(target));
             for target in targets {
                 diallers.entry(target).or_insert_with_key(|target| {
+                    let changed = watch::Sender::default();
                     let slot = |transport| Slot {
                         context: Arc::clone(&context),
                         target: target.clone(),
                         transport,
                         is_wanted: AtomicBool::new(false),
+                        changed: changed.clone(),
                         state: Mutex::default(),
                     };
                     let dialler = Arc::new(Dialler { quic: slot(Transport::Quic), tcp: slot(Transport::Tcp) });
@@ -87,6 +89,8 @@ struct Slot {
     target: Target,
     transport: Transport,
     is_wanted: AtomicBool,
+    /// Notified when a slot of the dialler goes up or down, or becomes wanted.
+    changed: watch::Sender<()>,
     state: Mutex<SlotState>,
 }
 
@@ -114,18 +118,19 @@ impl Redial for Slot {
     type Connection = ReverseConnection;
 
     async fn until_wanted(&self) {
-        while self.is_up() || !self.is_wanted.load(Ordering::Relaxed) {
-            next_tick(TICK).await;
-        }
+        // The sender lives as long as `self`.
+        let mut changes = self.changed.subscribe();
+        while (self.is_up() || !self.is_wanted.load(Ordering::Relaxed)) && changes.changed().await.is_ok() {}
     }
 
     /// It continues if the old connection recovers, because the other end may have switched already.
     async fn connect(&self) -> Result<ReverseConnection, String> {
-        ReverseConnection::dial(&self.context, &self.target, self.transport).await
+        ReverseConnection::dial(&self.context, &self.target, self.transport, self.changed.clone()).await
     }
 
     async fn hold(&self, connection: ReverseConnection) {
         *self.state() = SlotState { current: Some(connection), last_error: None };
+        self.changed.send_replace(());
         self.until_wanted().await;
     }
 
@@ -147,13 +152,21 @@ impl Dialler {
         self.quic.is_wanted.store(!is_proxied, Ordering::Relaxed);
         let choose = async {
             let mut choice = TransportChoice::new(Instant::now());
+            let mut changes = self.quic.changed.subscribe();
             loop {
                 let now = Instant::now();
                 let quic_usable = self.quic.is_up();
                 let tcp_usable = self.tcp.is_up();
                 choice.observe(now, TransportObservation { quic_usable, tcp_usable, ..Default::default() });
-                self.tcp.is_wanted.store(is_proxied || (may_fall_back && choice.needs_tcp(now)), Ordering::Relaxed);
-                next_tick(TICK).await;
+
+                let needs_tcp = is_proxied || (may_fall_back && choice.needs_tcp(now));
+                if self.tcp.is_wanted.swap(needs_tcp, Ordering::Relaxed) != needs_tcp {
+                    self.tcp.changed.send_replace(());
+                }
+                tokio::select! {
+                    _ = changes.changed() => {}
+                    () = until(choice.deadline(now)) => {}
+                }
             }
         };
         tokio::join!(choose, self.quic.keep_connected(), self.tcp.keep_connected());

@@ -1,6 +1,6 @@
 //! Sends the beginning of a flow until a gateway of the other cluster accepts it.
 //!
-//! The header and up to 16 KiB of first bytes are buffered. When the connection fails or is ejected before the
+//! The header and up to 16 KiB of first bytes are buffered. When the connection fails or is doubted before the
 //! response, the same bytes go over another one. That is safe because the remote gateway connects only once it has a
 //! header, and no byte of a response was received: what an endpoint may have received over the failed connection was
 //! incomplete (the inner TLS handshake cannot have finished).
@@ -90,7 +90,7 @@ impl Attempt {
         let flow_guard = connection.begin_flow();
         let mut io = tokio::select! {
             biased;
-            opened = connection.open() => opened.map_err(AttemptError::Connection)?,
+            opened = connection.open_flow() => opened.map_err(AttemptError::Connection)?,
             why = connection.until_unusable() => return Err(AttemptError::Connection(why)),
         };
         let answered = tokio::select! {

@@ -104,6 +104,7 @@ fn changes(before: &PathStates, now: &PathStates) -> Vec<PathEvent> {
         near: usable && state.grade == Grade::Near,
         clean: usable && state.grade <= Grade::Clean,
         superseded: usable && state.superseded,
+        in_doubt: usable && state.in_doubt,
         lossy: usable && state.grade == Grade::Bad,
         round_trip_ms: state.round_trip.filter(|_| usable).and_then(|it| it.as_millis().try_into().ok()),
         withdrawn: None,

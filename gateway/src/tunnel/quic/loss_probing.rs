@@ -32,6 +32,11 @@ pub(super) fn inner_controller(connection: &quinn::Connection) -> Option<Box<dyn
     Some(connection.congestion_state().into_any().downcast::<LossProbingController>().ok()?.inner)
 }
 
+/// When the peer last acknowledged a packet.
+pub(crate) fn acked_at(connection: &quinn::Connection) -> Option<Instant> {
+    Some(connection.congestion_state().into_any().downcast::<LossProbingController>().ok()?.loss_probe.acked_at())
+}
+
 struct LossProbingController {
     inner: Box<dyn Controller>,
     loss_probe: LossProbe,

@@ -14,6 +14,7 @@ use proxy::udp::flow::QUEUE_CAPACITY;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::tunnel::quic::{DATAGRAMS_UNSENT, congestion_window};
+use crate::tunnel::writes::Writes;
 
 /// How long a datagram may wait for its connection to send it; a packet of a voice call is useless later.
 const MAX_QUEUE_DELAY: Duration = Duration::from_millis(200);
@@ -60,6 +61,7 @@ impl DatagramDemux {
             queue,
             opened: Instant::now(),
             is_bursting: AtomicBool::new(false),
+            writes: None,
         }
     }
 
@@ -85,9 +87,16 @@ pub(crate) struct FlowDatagrams {
     opened: Instant,
     /// The rest of the first burst goes on the stream too, so that it stays in order.
     is_bursting: AtomicBool,
+    writes: Option<Arc<Writes>>,
 }
 
 impl FlowDatagrams {
+    /// Notes the datagrams that it sends as writes.
+    pub(crate) fn noting(mut self, writes: Option<Arc<Writes>>) -> Self {
+        self.writes = writes;
+        self
+    }
+
     /// The datagrams that have arrived for this flow.
     pub(crate) fn received(&self) -> &DropOldestQueue {
         &self.queue
@@ -121,6 +130,7 @@ impl FlowDatagrams {
         if waiting > MIN_QUEUED_BYTES && waiting > most_waiting() {
             return SendOutcome::Dropped;
         }
+        self.writes.iter().for_each(|writes| writes.record(Instant::now()));
         match connection.send_datagram(datagram.freeze()) {
             Ok(()) => SendOutcome::Sent,
             Err(_) => SendOutcome::UseStream,

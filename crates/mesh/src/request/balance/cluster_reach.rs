@@ -9,6 +9,8 @@ pub enum ClusterReach {
     Reachable,
     /// Only a call can find out.
     Unknown,
+    /// Answers are overdue on all usable paths.
+    InDoubt,
     /// No gateway has a usable path.
     NoPath,
     /// The same, for [`LOST_AFTER`](crate::timers::LOST_AFTER). Calls stop waiting for it, and DNS omits its pods.
@@ -20,7 +22,7 @@ pub enum ClusterReach {
 pub struct GatewayReport {
     /// Its best path.
     pub best_path: BestPath,
-    /// Whether it counts the cluster as lost. `None` if its reports have ended, so that it would not report a return.
+    /// Whether it counts the cluster as lost. `None` if it is not connected or its reports have ended.
     pub is_lost: Option<bool>,
 }
 
@@ -34,6 +36,7 @@ pub fn cluster_reach(reports: &[GatewayReport], is_relayed: bool) -> ClusterReac
 
     match reports.iter().map(|it| it.best_path).min() {
         Some(BestPath::Good | BestPath::Lossy) => ClusterReach::Reachable,
+        Some(BestPath::InDoubt) => ClusterReach::InDoubt,
         Some(BestPath::Down) if !is_relayed => ClusterReach::NoPath,
         Some(BestPath::Down) | None => ClusterReach::Unknown,
     }
@@ -53,6 +56,7 @@ mod tests {
         for (reports, expected) in [
             (&[][..], ClusterReach::Unknown),
             (&[UP, LOST], ClusterReach::Reachable),
+            (&[DOWN, GatewayReport { best_path: BestPath::InDoubt, ..UP }], ClusterReach::InDoubt),
             (&[DOWN, LOST], ClusterReach::NoPath),
             (&[LOST, LOST], ClusterReach::Lost),
             (&[SILENT, LOST], ClusterReach::Lost),

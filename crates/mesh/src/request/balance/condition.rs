@@ -18,6 +18,8 @@ pub enum Condition {
     Failing(Fault),
     /// Its backoff is over, and the next call shows whether it is back.
     Unproven(Option<Fault>),
+    /// An answer is overdue. Others of its tier are preferred, but no lower tier.
+    Doubted(Option<Fault>),
     /// It gets calls only if no tier has a better upstream.
     Avoided(Obstacle),
     /// Outlier detection has ejected it. The obstacle applies if so many are ejected that ejections are ignored.
@@ -65,23 +67,35 @@ pub struct Evidence<'a> {
     pub is_ejected: bool,
     /// Whether a refusal counts. A group or a TCP port may well accept the next connection.
     pub heeds_refusals: bool,
+    /// Whether an answer of its proxy is overdue.
+    pub is_overdue: bool,
+    /// Whether the call belongs to a session, which leaves its upstream only after a failure.
+    pub is_sticky: bool,
 }
 
 impl<'a> From<&'a Health> for Evidence<'a> {
     /// An upstream in the local cluster, of which only its attempts are known.
     fn from(health: &'a Health) -> Self {
-        Self { health, cluster: ClusterReach::Reachable, is_ejected: false, heeds_refusals: true }
+        Self {
+            health,
+            cluster: ClusterReach::Reachable,
+            is_ejected: false,
+            heeds_refusals: true,
+            is_overdue: false,
+            is_sticky: false,
+        }
     }
 }
 
 /// Judges an upstream.
 pub fn condition(evidence: Evidence<'_>, now: Instant) -> Condition {
-    let Evidence { health, cluster, is_ejected, heeds_refusals } = evidence;
+    let Evidence { health, cluster, is_ejected, heeds_refusals, is_overdue, is_sticky } = evidence;
     let has_outage = health.has_outage(now);
+    let is_doubted = !is_sticky && (is_overdue || cluster == ClusterReach::InDoubt);
 
     let obstacle = if health.is_backing_off(now) {
         Some(Obstacle::Unreachable)
-    } else if cluster >= ClusterReach::NoPath && has_outage {
+    } else if cluster >= ClusterReach::NoPath && (has_outage || !is_sticky) {
         // A call that tested the upstream would only wait for a path at each gateway.
         Some(Obstacle::NoPath)
     } else {
@@ -91,6 +105,7 @@ pub fn condition(evidence: Evidence<'_>, now: Instant) -> Condition {
     match (obstacle, health.fault(now)) {
         _ if is_ejected => Condition::Ejected(obstacle),
         (Some(obstacle), _) => Condition::Avoided(obstacle),
+        (None, fault) if is_doubted => Condition::Doubted(fault),
         (None, fault) if has_outage => Condition::Unproven(fault),
         (None, Some(fault)) => Condition::Failing(fault),
         (None, None) => Condition::Good,
@@ -113,6 +128,7 @@ impl Condition {
     pub fn with_best_pod(self, pod: Self) -> Self {
         match pod {
             Self::Good | Self::Failing(_) | Self::Unproven(_) => self,
+            Self::Doubted(_) => self.max(Self::Doubted(self.fault())),
             Self::Avoided(obstacle) => self.with_obstacle(Some(obstacle)),
             Self::Ejected(_) => pod.with_obstacle(self.obstacle()),
         }
@@ -129,7 +145,7 @@ impl Condition {
         match self {
             Self::Avoided(obstacle) => Some(obstacle),
             Self::Ejected(obstacle) => obstacle,
-            Self::Good | Self::Failing(_) | Self::Unproven(_) => None,
+            Self::Good | Self::Failing(_) | Self::Unproven(_) | Self::Doubted(_) => None,
         }
     }
 
@@ -138,9 +154,20 @@ impl Condition {
         matches!(self, Self::Ejected(_))
     }
 
-    /// Whether calls reach it, as far as is known. After a backoff that takes a success.
+    /// Whether an answer is overdue, and nothing worse is known.
+    pub fn is_doubted(self) -> bool {
+        matches!(self, Self::Doubted(_))
+    }
+
+    /// The condition while all alternatives are doubted too.
+    #[must_use]
+    pub(super) fn without_doubt(self) -> Self {
+        if let Self::Doubted(fault) = self { fault.map_or(Self::Good, Self::Failing) } else { self }
+    }
+
+    /// Whether calls reach it, as far as is known. After a backoff that takes a success, and a doubt is not enough.
     pub fn is_reachable(self) -> bool {
-        matches!(self, Self::Good | Self::Failing(_))
+        matches!(self, Self::Good | Self::Failing(_) | Self::Doubted(_))
     }
 
     /// Whether its application's recent requests have all failed or remained unanswered.
@@ -161,7 +188,7 @@ impl Condition {
     fn fault(self) -> Option<Fault> {
         match self {
             Self::Failing(fault) => Some(fault),
-            Self::Unproven(fault) => fault,
+            Self::Unproven(fault) | Self::Doubted(fault) => fault,
             Self::Good | Self::Avoided(_) | Self::Ejected(_) => None,
         }
     }
@@ -177,6 +204,7 @@ impl fmt::Display for Condition {
             Self::Failing(Fault::OnlyErrors) => "failing: it answers only with errors",
             Self::Failing(Fault::LosesRequests) => "failing: its application answers nothing",
             Self::Unproven(_) => "unproven: it has not answered since a connection attempt failed",
+            Self::Doubted(_) => "doubted: an answer is overdue",
             Self::Avoided(Obstacle::WarmingUp) => "aside: its cluster is warming up",
             Self::Avoided(Obstacle::ServesNothing) => "aside: it serves nothing, and another cluster does",
             Self::Avoided(Obstacle::Refusing) => "aside: it has refused a connection",
@@ -210,10 +238,11 @@ mod tests {
     }
 
     #[test]
-    fn an_upstream_that_has_failed_is_avoided_while_the_gateways_report_no_path() {
+    fn a_session_avoids_a_cluster_without_a_path_only_after_a_failure() {
         let failed = Instant::now();
         let mut health = Health::default();
-        let judge = |health: &Health, cluster, at| condition(Evidence { cluster, ..health.into() }, at);
+        let judge =
+            |health: &Health, cluster, at| condition(Evidence { cluster, is_sticky: true, ..health.into() }, at);
         assert_eq!(judge(&health, ClusterReach::NoPath, failed), Condition::Good, "the first flow waits for a path");
 
         health.record_unreachable(failed, 0.5);
@@ -227,6 +256,20 @@ mod tests {
             assert_eq!(judge(&health, cluster, later), expected, "{cluster:?}");
         }
         assert_eq!(judge(&health, ClusterReach::NoPath, later + FAILURE_MEMORY), Condition::Good);
+    }
+
+    #[test]
+    fn doubts_and_reports_move_all_calls_but_sessions() {
+        let health = Health::default();
+        for (cluster, is_overdue, expected) in [
+            (ClusterReach::Reachable, true, Condition::Doubted(None)),
+            (ClusterReach::InDoubt, false, Condition::Doubted(None)),
+            (ClusterReach::NoPath, true, Condition::Avoided(Obstacle::NoPath)),
+        ] {
+            let evidence = Evidence { cluster, is_overdue, ..(&health).into() };
+            assert_eq!(condition(evidence, Instant::now()), expected);
+            assert_eq!(condition(Evidence { is_sticky: true, ..evidence }, Instant::now()), Condition::Good);
+        }
     }
 
     #[test]

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::condition::Condition;
+use super::condition::{Condition, Obstacle};
 use super::hash::hash_of;
 use super::priority::choose_level;
 use super::weights::Weights;
@@ -36,9 +36,14 @@ pub struct Load {
 const CLASSES: [fn(&Load) -> bool; 3] = [Load::is_preferred, Load::is_untried, Load::is_open];
 
 impl Load {
-    /// 0 for a preferred target, and higher for a worse one.
+    /// 0 for a sound target, 1 for one that is only doubted, and higher for a worse one.
     pub(super) fn class(&self) -> usize {
-        CLASSES.iter().position(|class| class(self)).unwrap_or(CLASSES.len())
+        if self.is_sound() { 0 } else { 1 + CLASSES.iter().position(|class| class(self)).unwrap_or(CLASSES.len()) }
+    }
+
+    /// Whether the target is preferred, and not doubted.
+    fn is_sound(&self) -> bool {
+        self.is_preferred() && !self.condition.is_doubted()
     }
 
     /// Whether the target is a first choice: available, not tried yet, and not avoided.
@@ -152,6 +157,24 @@ pub fn pick<'a>(
     })
 }
 
+/// Whether a call that still waits for a connection to a target of `tier` should pick again. A doubt makes it change only
+/// to an equal alternative, and the loss of all paths to any other.
+pub fn has_better_target(
+    decision: &RouteDecision,
+    tier: usize,
+    target: &Target,
+    load: &dyn Fn(&Target) -> Load,
+) -> bool {
+    let RouteOutcome::Forward { tiers } = &decision.outcome else { return false };
+    match load(target).condition {
+        Condition::Doubted(_) => tiers.get(tier).is_some_and(|tier| tier.targets.iter().any(|it| load(it).is_sound())),
+        Condition::Avoided(Obstacle::NoPath) => {
+            tiers.iter().flat_map(|tier| &tier.targets).any(|it| load(it).is_preferred())
+        }
+        _ => false,
+    }
+}
+
 /// Picks one of `count` usable pods of a group in another cluster, as [`pick`] does among local pods.
 pub fn pick_pod(
     balancer: &Balancer,
@@ -221,7 +244,7 @@ fn choose_from_tables(
 ) -> Option<usize> {
     let usable = |index: usize| {
         let target = &tier.targets[index];
-        let load = Some(load(target)).filter(Load::is_preferred)?;
+        let load = Some(load(target)).filter(Load::is_sound)?;
         Some(WeightedTarget { index, weight: target.weight().into(), load })
     };
     if let Some((ring, hash)) = hashed(decision, tier, tie_break) {
@@ -244,7 +267,7 @@ fn loads(decision: &RouteDecision, tier: &Tier, load: &dyn Fn(&Target) -> Load) 
     loads
 }
 
-/// The index of one of a tier's targets that belong to the class.
+/// The index of one of a tier's targets that belong to the class, and if possible are not doubted.
 pub(crate) fn choose(
     decision: &RouteDecision,
     tier: &Tier,
@@ -256,7 +279,10 @@ pub(crate) fn choose(
         return None;
     }
 
-    let usable = |index: usize| loads.get(index).is_some_and(class);
+    let is_undoubted = |load: &Load| class(load) && !load.condition.is_doubted();
+    let has_undoubted = loads.iter().any(is_undoubted);
+    let usable =
+        |index: usize| loads.get(index).is_some_and(|it| if has_undoubted { is_undoubted(it) } else { class(it) });
     if let Some((ring, hash)) = hashed(decision, tier, tie_break) {
         return ring.lookup(hash, &usable);
     }

@@ -38,7 +38,8 @@ pub struct ShunnedPods {
 }
 
 impl ShunnedPods {
-    /// Judges the known pods of a group that has `count`. Ejections are ignored below `min_health_percent`.
+    /// Judges the known pods of a group that has `count`. Ejections are ignored below `min_health_percent`, and
+    /// doubts if no pod is free of them.
     pub fn of<'a>(
         known: impl ExactSizeIterator<Item = (&'a str, Load)>,
         count: usize,
@@ -50,6 +51,10 @@ impl ShunnedPods {
         let ejected = troubled.iter().filter(|(_, load)| load.condition.is_ejected()).count();
         if (count - ejected) * 100 < min_health_percent * count {
             troubled.iter_mut().for_each(|(_, load)| load.condition = load.condition.readmitted());
+        }
+
+        if best_pod(troubled.iter().map(|(_, load)| *load), count).condition.is_doubted() {
+            troubled.iter_mut().for_each(|(_, load)| load.condition = load.condition.without_doubt());
         }
 
         let best = best_pod(troubled.iter().map(|(_, load)| *load), count).class();
@@ -108,6 +113,14 @@ mod tests {
             ("c", failing),
         ];
         assert_eq!(ShunnedPods::of(pods.into_iter(), 3, 0).spared(3), ["b"]);
+    }
+
+    #[test]
+    fn a_doubted_pod_is_shunned_unless_all_are() {
+        let doubted = Load { condition: Condition::Doubted(None), ..Load::default() };
+        let shunned = |other| ShunnedPods::of([("a", doubted), ("b", other)].into_iter(), 2, 0);
+        assert_eq!(shunned(Load::default()).excluded, ["a"]);
+        assert_eq!(shunned(doubted), ShunnedPods::default());
     }
 
     #[test]

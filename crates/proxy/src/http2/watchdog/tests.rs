@@ -35,6 +35,11 @@ impl Link {
 
 /// A connection to a server that sends 4 MiB for `download`, and never answers `slow`. It reports the size of each upload.
 async fn connect(all: &Arc<WatchedConnections>) -> (H2Client, Link, mpsc::UnboundedReceiver<usize>) {
+    let inner = InnerWatch::new(ROUND_TRIP, Arc::clone(all), None, || {});
+    connect_watched(Watchdog::new(DoubtTable::default(), Subject::Path(String::new()), Some(inner))).await
+}
+
+async fn connect_watched(watchdog: Arc<Watchdog>) -> (H2Client, Link, mpsc::UnboundedReceiver<usize>) {
     let link = Link::default();
     let (client, near) = duplex(16 << 20);
     let (far, server) = duplex(16 << 20);
@@ -64,8 +69,7 @@ async fn connect(all: &Arc<WatchedConnections>) -> (H2Client, Link, mpsc::Unboun
             });
         }
     });
-    let watchdog = Some(Watchdog::new(ROUND_TRIP, Arc::clone(all), || {}));
-    let settings = Settings { watchdog, stream_window: 4 << 20, ..settings };
+    let settings = Settings { watchdog: Some(watchdog), stream_window: 4 << 20, ..settings };
     let connection = H2Client::handshake(client, &settings).await.unwrap();
     let ended = connection.state.ended.clone();
     let reset = link.reset.clone().drop_guard();
@@ -95,6 +99,28 @@ async fn one_request_finds_all_stalled_connections_and_a_slow_server_is_no_stall
     assert!(!used.is_closed(), "its flows outlive a short outage");
     sleep(LONG_SILENCE).await;
     assert!(used.is_closed() && healthy.is_usable());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_silent_peer_is_doubted_after_a_request_and_a_ping_and_a_slow_server_never() {
+    for is_silent in [true, false] {
+        let doubts = DoubtTable::default();
+        let (connection, link, _) =
+            connect_watched(Watchdog::local(doubts.clone(), Subject::Path(String::new()))).await;
+        if is_silent {
+            link.stalled.cancel();
+        }
+        sleep(Duration::from_secs(1)).await;
+
+        let asked_at = Instant::now();
+        let _flow = open(&connection, "slow").await;
+        let doubted = timeout(Duration::from_secs(60), doubts.until(|| !doubts.is_empty())).await;
+        assert_eq!(doubted.ok().map(|()| asked_at.elapsed()), is_silent.then_some(2 * OVERDUE_MIN));
+        assert!(connection.is_usable() && connection.is_doubted() == is_silent);
+
+        connection.abort();
+        doubts.until(|| doubts.is_empty()).await;
+    }
 }
 
 #[tokio::test(start_paused = true)]

@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use mesh::model::{Balancer, Endpoint, Protocol, SpiffeId, View};
+use mesh::model::{Balancer, Protocol, SpiffeId, View};
 use mesh::request::{Failure, RouteDecision, RouteOutcome, Target};
 use mesh::timers::AVOIDED_FOR_TCP;
 use tokio_util::sync::CancellationToken;
@@ -15,22 +15,23 @@ use crate::error::UpstreamError;
 use crate::hbone::{H2Io, Settings};
 use crate::http::body::UploadWatch;
 use crate::http::headers::{CLIENT, CLIENT_POD, GATEWAY, GLOBAL_NUMBER, HOME, SNI};
-use crate::http2::{IsRemoved, KEEP_ALIVE, Pings, WAN_STREAM_WINDOW};
+use crate::http2::{KEEP_ALIVE, Pings, WAN_STREAM_WINDOW};
 use crate::io::stream::BoxedStream;
+use crate::outbound::Engine;
 use crate::outbound::context::IngressKind;
+use crate::outbound::local_dial::LocalPod;
 use crate::outbound::remote::dialer::RemoteServers;
 use crate::outbound::requests::exchange::{is_pod_ending, reported_home, reported_sni};
 use crate::outbound::requests::upstream::Origin;
 use crate::outbound::targets::attempt::{Attempts, RetrySafety, SelectedTarget, refusal_error};
 use crate::outbound::targets::servers::{connected_server, server_party, unreached_server};
-use crate::outbound::{Engine, OutboundConfig};
 use crate::overload::{Cost, Direction, Share, Source};
 use crate::policy::circuit_breaker::Permit;
 use crate::records::access::{AttemptedServer, INTRODUCTION, Party, Record, Server};
 use crate::records::metrics::MetricEvent;
-use crate::transport::pool::local::{self, LocalKey};
+use crate::transport::pool::local::LocalKey;
 use crate::transport::pool::peer::PeerConnection;
-use crate::transport::pool::{PickPod, PodChoice, dial, origin};
+use crate::transport::pool::{PickPod, PodChoice, Policy, Pooled, dial, origin};
 use crate::udp::side_channel::DatagramChannel;
 
 /// An open connection to a server, over which nothing but [`EarlyData`] was sent yet.
@@ -221,6 +222,7 @@ impl Engine {
                     let (chosen, permit) = (Some(chosen), Some(permit));
                     return Ok(Established { connected, chosen, permit, attempts: attempts.made });
                 }
+                Err(error) if error.is_outdone => attempts.take_back(&chosen),
                 Err(error) => {
                     tracing::debug!(%error, attempt = attempts.made, "an attempt to connect failed");
                     let blame = attempts.record_failure(&chosen, &error);
@@ -246,10 +248,14 @@ impl Engine {
         match target {
             Target::Local { endpoint, address, expected: Some(expected), .. } => {
                 let key = LocalKey::of(*address, expected);
+                let pod = LocalPod { name: endpoint, address: *address, key: &key };
+                let dial = || self.dial_local(decision, pod, Settings::default());
                 let lease =
-                    self.opaque.get(&key, || self.dial_local(decision, &key, endpoint, Settings::default())).await?;
+                    attempts.unless_outdone(chosen, self.opaque.get_outliving(&key, Policy::SHARED, &[], dial)).await?;
+
                 let (host, early) = (address.ip().to_string(), &mut EarlyData::default());
-                let io = send_connect(&lease, (&host, address.port()), (view, decision), ingress, None, early).await;
+                let opening = send_connect(&lease, (&host, address.port()), (view, decision), ingress, None, early);
+                let io = attempts.unless_outdone(chosen, opening).await;
                 let party = server_party(view, decision, target, endpoint, Some(expected));
                 let upstream = key.address.to_string().into();
                 let server = Server { party, upstream, mutual_tls: true, ..Server::default() };
@@ -297,7 +303,8 @@ impl Engine {
             || (decision.policy.balancer == Balancer::LeastRequest && shunned.failing.is_empty());
         let pods = PodChoice { count: target.pods(), shunned, pick: (!takes_least_busy).then_some(pick) };
         let servers = RemoteServers { key, group, expected, pods, timeout: decision.connect_timeout };
-        let lease = self.remote_flows.lease(&self.remote_dialer, &servers, pings, &self.config.life.ended).await?;
+        let leasing = self.remote_flows.lease(&self.remote_dialer, &servers, pings, &self.config.life.ended);
+        let lease = attempts.unless_outdone(chosen, leasing).await?;
         chosen.bind(&lease.endpoint);
         // Early data would forbid a retry if the pooled connection turns out to be dead.
         let may_be_dead = lease.may_be_dead();
@@ -314,12 +321,17 @@ impl Engine {
             let io = send_connect(&lease, (&host, key.port), (view, decision), ingress, pings, early).await?;
             Ok((io, channel))
         };
+        let set_aside = async {
+            self.doubts().until(|| lease.is_set_aside()).await;
+            Err(UpstreamError::outdone())
+        };
         let opened: Result<_, UpstreamError> = tokio::select! {
             biased;
             () = lease.path_down.cancelled() => Err(dial::path_lost(&authority)),
             opened = opening => opened,
             // With early data, no other connection could take the flow.
             () = lease.client.silent(), if may_be_dead => Err(dial::path_lost(&authority)),
+            outdone = attempts.unless_outdone(chosen, set_aside), if may_be_dead => return outdone,
         };
         let server = connected_server(view, decision, target, &lease, authority);
         let (io, channel) = opened.inspect_err(|error| {
@@ -340,40 +352,13 @@ impl Engine {
         let cost = if lease.is_dedicated() { Cost::DEDICATED_FLOW } else { Cost::MULTIPLEXED_FLOW };
         Ok(Connected { upstream: Box::new(io), datagrams, server, cost, hold: Box::new(lease) })
     }
-
-    /// Connects to the sidecar of a pod in the local cluster.
-    pub(crate) async fn dial_local(
-        &self,
-        decision: &RouteDecision,
-        key: &LocalKey,
-        pod: &str,
-        settings: Settings,
-    ) -> Result<PeerConnection, UpstreamError> {
-        let OutboundConfig { dialer, credentials, .. } = &self.config;
-        let keep_alive = decision.policy.pool.keep_alive.as_ref();
-        let settings = Settings { is_removed: self.is_endpoint_removed(decision, key), ..settings };
-        let name = key.address.to_string();
-        let mut connection =
-            local::connect(*dialer, credentials, (key, &name), decision.connect_timeout, keep_alive, settings).await?;
-        pod.clone_into(&mut connection.endpoint);
-        Ok(connection)
-    }
-
-    /// Whether the service of a decision no longer lists the pod of a sidecar. A view may drop a whole service that is not in
-    /// use, so its absence says nothing.
-    fn is_endpoint_removed(&self, decision: &RouteDecision, key: &LocalKey) -> IsRemoved {
-        let (directory, service, ip) = (self.config.directory.clone(), decision.service.clone(), key.address.ip());
-        IsRemoved::new(move || {
-            let view = directory.view();
-            let is_pod = |endpoint: &Endpoint| endpoint.address == ip || endpoint.other_addresses.contains(&ip);
-            let service = service.as_ref().and_then(|name| view.services.get(name));
-            service.is_some_and(|service| !service.endpoints.iter().any(is_pod))
-        })
-    }
 }
 
 /// Names the server of a flow that failed. Only an answer of its proxy shows that it was reached.
 fn note_refusal(attempted: &AttemptedServer, server: &Server, error: &UpstreamError) {
+    if error.is_outdone {
+        return;
+    }
     let is_reached = error.denial.is_some();
     attempted.set(&Arc::new(Server { mutual_tls: is_reached, is_unreached: !is_reached, ..server.clone() }));
 }

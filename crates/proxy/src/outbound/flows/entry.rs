@@ -12,7 +12,7 @@ use tokio::time::Instant;
 
 use super::connect::EarlyData;
 use super::inspect::Handling;
-use super::unreachable::keep_waiting;
+use super::postgres::Sequel;
 use crate::http::body::{self, Body};
 use crate::http::reply;
 use crate::http::serve::{self, upgraded_stream};
@@ -35,9 +35,18 @@ impl Outbound {
             let accepted_at = Instant::now();
             let handling = loop {
                 let handling = Box::pin(self.0.inspect(&mut io, Arc::clone(&original_dst))).await;
-                let may_wait = matches!(&handling, Ok(Handling::Opaque(flow)) if flow.has_no_answer(accepted_at));
-                if !may_wait || !Box::pin(keep_waiting(&mut io)).await {
-                    break handling;
+                let mut flow = match handling {
+                    Ok(Handling::Opaque(flow)) if flow.established.is_err() => flow,
+                    handling => break handling,
+                };
+
+                match (
+                    Box::pin(self.0.sequel_of(&mut flow, &mut io, &original_dst, accepted_at)).await,
+                    &flow.established,
+                ) {
+                    (Sequel::Retry, _) => {}
+                    (Sequel::Told, Err(error)) => return self.0.record_connect_failure(error, flow.record),
+                    _ => break Ok(Handling::Opaque(flow)),
                 }
             };
 

@@ -6,7 +6,8 @@ use std::time::{Duration, Instant};
 
 use identity::Credentials;
 use mesh::model::SpiffeId;
-use tokio::sync::mpsc;
+use mesh::request::blame;
+use tokio_util::sync::CancellationToken;
 
 use super::group::RemoteGroup;
 use crate::directory::Directory;
@@ -14,8 +15,9 @@ use crate::error::UpstreamError;
 use crate::http2::Settings;
 use crate::io::stream::BoxFuture;
 use crate::outbound::Paths;
+use crate::transport::doubts::Subject;
 use crate::transport::pool::PodChoice;
-use crate::transport::pool::dial::{self, RemoteKey, RemoteRequest};
+use crate::transport::pool::dial::{self, Lateness, RemoteKey, RemoteRequest};
 use crate::transport::pool::gateways::Gateways;
 use crate::transport::pool::peer::PeerConnection;
 
@@ -67,40 +69,85 @@ impl RemoteDialer {
             settings,
         };
         let failed = servers.pods.shunned.avoided.clone();
-        Box::pin(async move { dial.hedged(&avoided, failed).await })
+        Box::pin(Arc::new(dial).watched(avoided, failed))
     }
 }
 
 impl Dial {
-    /// The kernel accepts connections for a frozen sidecar, so its gateway cannot tell. If the pod stays silent, another one is
-    /// dialled too.
-    async fn hedged(&self, avoided: &[String], mut failed: Vec<String>) -> Result<PeerConnection, UpstreamError> {
-        let (report, mut silent_pods) = mpsc::unbounded_channel();
-        let on_silent_pod = |pod: &str| {
-            if self.pods > 1 {
-                self.group.pod(pod).health.lock().record_unreachable(Instant::now(), rand::random());
-                let _ = report.send(pod.to_owned());
+    /// Doubts the servers while the dial is overdue.
+    async fn watched(
+        self: Arc<Self>,
+        avoided: Vec<String>,
+        failed: Vec<String>,
+    ) -> Result<PeerConnection, UpstreamError> {
+        let gateways = &self.dialer.gateways;
+        let round_trip = gateways.round_trip(&self.key.cluster).unwrap_or_default();
+
+        // The call that began the dial may have gone elsewhere. Those that still wait record the failure themselves.
+        let on_silence = |error: &UpstreamError| {
+            let mut health = self.group.health.lock();
+            if self.key.pod.is_none() && health.active == 0 && blame(&error.facts()).is_unreachable {
+                health.record_unreachable(Instant::now(), rand::random());
             }
         };
+        let dial = Arc::clone(&self).hedged(avoided, failed);
+        gateways.doubts.watch_dial(Subject::Remote(self.key.clone()), round_trip, dial, on_silence).await
+    }
+
+    /// The kernel accepts connections for a frozen sidecar, so its gateway cannot tell. If the pod's handshake is overdue,
+    /// another one is dialled too.
+    async fn hedged(
+        self: Arc<Self>,
+        avoided: Vec<String>,
+        mut failed: Vec<String>,
+    ) -> Result<PeerConnection, UpstreamError> {
+        let overdue = CancellationToken::new();
+        let mut first = Box::pin(Arc::clone(&self).attempt(avoided, overdue.clone()));
         let hedge = async {
-            failed.extend(silent_pods.recv().await.filter(|pod| !failed.contains(pod)));
+            overdue.cancelled().await;
+            let doubted = self.doubted_pods();
+            failed.retain(|pod| !doubted.contains(pod));
+            failed.extend(doubted);
             if failed.len() >= self.pods {
                 return None;
             }
-            Box::pin(self.attempt(&failed, &on_silent_pod)).await.ok()
+            Box::pin(Arc::clone(&self).attempt(failed, CancellationToken::new())).await.ok()
         };
+
         tokio::select! {
-            first = self.attempt(avoided, &on_silent_pod) => first,
-            Some(second) = hedge => Ok(second),
+            first = &mut first => first,
+            Some(second) = hedge => {
+                // Only its end shows whether the pod is slow or frozen.
+                telemetry::spawn(first);
+                Ok(second)
+            }
         }
     }
 
+    fn doubted_pods(&self) -> Vec<String> {
+        let is_doubted =
+            |pod: &&String| self.dialer.gateways.doubts.contains(|| Some(Subject::Remote(self.key.of_pod(pod))));
+        self.group.lock().by_name.keys().filter(is_doubted).cloned().collect()
+    }
+
+    /// Cancels `overdue` if the pod that it reaches is late.
     async fn attempt(
-        &self,
-        avoided_pods: &[String],
-        on_silent_pod: &(dyn Fn(&str) + Sync),
+        self: Arc<Self>,
+        avoided: Vec<String>,
+        overdue: CancellationToken,
     ) -> Result<PeerConnection, UpstreamError> {
-        let Self { dialer, key, expected, settings, .. } = self;
+        let Self { dialer, key, expected, settings, .. } = &*self;
+        let avoided_pods = &avoided[..];
+        let on_late_pod = &|pod: &str, lateness| {
+            if self.pods > 1 {
+                let pod = self.group.pod(pod);
+                match lateness {
+                    Lateness::Overdue => overdue.cancel(),
+                    Lateness::Stalled => pod.health.lock().record_unreachable(Instant::now(), rand::random()),
+                }
+            }
+        };
+
         let paths = dialer.paths.clone();
         let path_down_token =
             Arc::new(move |gateway: &str, path: &str, at: Instant| paths.down_token(gateway, path, at));
@@ -110,7 +157,7 @@ impl Dial {
             avoided_pods,
             timeout: self.timeout,
             settings,
-            on_silent_pod,
+            on_late_pod,
             path_down_token,
         };
         let remote = dial::remote(&dialer.credentials, &dialer.gateways, &dialer.directory.view(), &request).await?;

@@ -150,12 +150,12 @@ impl RemoteFlows {
             ..=1 if may_pool && pods.pick.is_none() => {
                 Held::Exclusive(self.shared.get_exclusive(key, &pods, dial_avoiding).await?)
             }
-            ..=1 => Held::Dedicated(Box::new(dial_avoiding(group.steer(&pods)).await?)),
+            ..=1 => Held::Dedicated(Box::new(self.shared.dial_unpooled(key, dial_avoiding(group.steer(&pods))).await?)),
             flows => {
                 let policy = Policy::for_remote_flows(flows);
                 let spared = shunned.spared(pods.count);
                 let dial = || dial_avoiding([&shunned.avoided, spared].concat());
-                let leasing = self.shared.get_sparing(key, policy, spared, dial);
+                let leasing = self.shared.get_outliving(key, policy, spared, dial);
                 Held::Shared(tokio::time::timeout(timeout, leasing).await.map_err(late)??)
             }
         })

@@ -56,7 +56,7 @@ impl RemoteGroup {
             pod.used_at = used_at;
             return pod.clone();
         }
-        let key = TargetKey::Remote(RemoteKey { pod: Some(name.to_owned()), ..self.key.clone() });
+        let key = TargetKey::Remote(self.key.of_pod(name));
         let pod = Pod { health: self.table.entry(&key), key: Arc::new(key), used_at };
         known.by_name.insert(name.to_owned(), pod.clone());
         pod

@@ -27,6 +27,8 @@ pub(crate) fn on_path_event(
                 pool.evict(is_its_service, |connection| connection.endpoint == pod.name);
             }
             paths.mark_unready(&[&pod.cluster, &pod.namespace, &pod.service, &pod.name].map(String::clone));
+        } else if event.usable && event.in_doubt {
+            paths.mark_up(gateway, &event.path);
         } else if event.usable {
             paths.mark_up(gateway, &event.path);
             health.retry_now(|key| key.cluster().is_some_and(|cluster| cluster.as_str() == event.cluster));

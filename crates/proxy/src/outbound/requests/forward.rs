@@ -165,6 +165,10 @@ impl Engine {
                     let blame = attempts.blame(&chosen, &error);
                     (error, blame, Some(Box::new(response)))
                 }
+                Err(error) if error.is_outdone => {
+                    attempts.take_back(&chosen);
+                    continue;
+                }
                 Err(error) => {
                     let blame = attempts.record_failure(&chosen, &error);
                     if error.failure != Failure::Timeout && attempts.survives_on_detour(&chosen, &error, &blame) {
@@ -306,5 +310,6 @@ fn retriable_response_error(decision: &RouteDecision, response: &Response<Body>)
         message: format!("the server responded with {}", response_status.status),
         denial: None,
         alert: None,
+        is_outdone: false,
     })
 }

@@ -16,6 +16,7 @@ use crate::http::reply;
 use crate::http2::Pings;
 use crate::outbound::Engine;
 use crate::outbound::context::IngressKind;
+use crate::outbound::local_dial::LocalPod;
 use crate::outbound::remote::dialer::RemoteServers;
 use crate::outbound::targets::attempt::{Attempts, SelectedTarget};
 use crate::outbound::targets::servers::{server_over, server_party};
@@ -66,9 +67,13 @@ impl Engine {
                 let policy = Policy::SHARED.within(&decision.policy.pool);
                 let dial = || {
                     let pings = decision.policy.pool.http2_keep_alive.map_or(Pings::REQUESTS, Pings::from);
-                    self.dial_local(decision, &key, endpoint, PeerConnection::request_settings(Some(pings)))
+                    self.dial_local(
+                        decision,
+                        LocalPod { name: endpoint, address: *address, key: &key },
+                        PeerConnection::request_settings(Some(pings)),
+                    )
                 };
-                let lease = self.local.get_with_policy(&key, policy, dial).await?;
+                let lease = attempts.unless_outdone(chosen, self.local.get_outliving(&key, policy, &[], dial)).await?;
                 let server = server_over(outgoing.view, decision, target, &lease, || key.address.to_string());
                 Ok(Upstream::Sidecar { lease, port: address.port(), server })
             }
@@ -88,7 +93,7 @@ impl Engine {
             Target::Remote { expected, .. } => {
                 let (key, _) = chosen.remote()?;
                 let leasing = Box::pin(self.remote_lease(attempts, chosen, expected, outgoing));
-                let lease = attempts.within_upstream_wait(leasing).await?;
+                let lease = attempts.within_upstream_wait(attempts.unless_outdone(chosen, leasing)).await?;
                 chosen.bind(&lease.endpoint);
                 let name = || format!("{} in {}", key.service, key.cluster);
                 let server = server_over(outgoing.view, decision, target, &lease, name);

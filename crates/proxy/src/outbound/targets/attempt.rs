@@ -2,6 +2,7 @@
 
 mod account;
 mod declines;
+mod doubt;
 mod loads;
 pub(crate) mod selected;
 mod stale;

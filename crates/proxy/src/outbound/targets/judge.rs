@@ -1,18 +1,29 @@
 //! Gathers the evidence on targets for [`condition`].
 
+use std::net::SocketAddr;
 use std::time::Instant;
 
+use mesh::model::MTLS_PORT;
 use mesh::request::{ClusterReach, Condition, Evidence, Health, RouteDecision, Target, condition};
 
 use super::destinations::Destination;
 use crate::outbound::Engine;
 use crate::outbound::target_key::TargetKey;
+use crate::transport::doubts::Subject;
 
 impl Engine {
     /// What is known about an upstream, whatever the call.
     pub(crate) fn evidence<'a>(&self, key: &TargetKey, health: &'a Health) -> Evidence<'a> {
         let cluster = key.cluster().map_or(ClusterReach::Reachable, |it| self.remote_dialer.gateways.reach(it));
-        Evidence { cluster, ..health.into() }
+        Evidence { cluster, is_overdue: self.is_overdue(key), ..health.into() }
+    }
+
+    fn is_overdue(&self, key: &TargetKey) -> bool {
+        self.doubts().contains(|| match key {
+            TargetKey::Local(address) => Some(Subject::Proxy(SocketAddr::new(address.ip(), MTLS_PORT))),
+            TargetKey::Remote(key) => Some(Subject::Remote(key.clone())),
+            TargetKey::Named(..) | TargetKey::Cluster(_) => None,
+        })
     }
 }
 
@@ -25,10 +36,13 @@ pub(crate) struct Judge<'a> {
 }
 
 impl Judge<'_> {
-    /// The condition of a target when clusters are compared. Its pods and its refusals do not count then.
+    /// The condition of a target when clusters are compared. Its pods, refusals and overdue answers do not count then.
     pub(crate) fn of(self, target: &Target, now: Instant) -> Condition {
         let Some(key) = TargetKey::of(self.decision, target) else { return Condition::Good };
-        condition(Evidence { heeds_refusals: false, ..self.evidence(&key, &self.engine.health.get(&key)) }, now)
+        condition(
+            Evidence { heeds_refusals: false, is_overdue: false, ..self.evidence(&key, &self.engine.health.get(&key)) },
+            now,
+        )
     }
 
     /// The condition of a target for the load balancer, apart from that of its pods.
@@ -40,12 +54,19 @@ impl Judge<'_> {
         Evidence {
             is_ejected: self.destination.is_ejected(self.decision, key),
             heeds_refusals: self.decision.protocol.is_udp(),
+            is_sticky: self.decision.is_sticky(),
             ..self.engine.evidence(key, health)
         }
     }
 
     /// The condition of a pod, compared with the others of its group. They have the same cluster.
     pub(super) fn pod_of_group(self, key: &TargetKey, health: &Health, now: Instant) -> Condition {
-        condition(Evidence { is_ejected: self.destination.is_ejected(self.decision, key), ..health.into() }, now)
+        let evidence = Evidence {
+            is_ejected: self.destination.is_ejected(self.decision, key),
+            is_overdue: self.engine.is_overdue(key),
+            is_sticky: self.decision.is_sticky(),
+            ..health.into()
+        };
+        condition(evidence, now)
     }
 }

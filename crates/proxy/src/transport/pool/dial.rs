@@ -6,11 +6,13 @@ use std::sync::Arc;
 use std::task::Poll;
 use std::time::{Duration, Instant};
 
+use api::tunnel::Accepted;
 use identity::{Credentials, PeerPolicy};
 use mesh::model::{Denial, LocalGateway, SpiffeId, View};
 use mesh::request::ClusterReach;
 use mesh::timers::{DOUBTFUL_HEDGE_DELAY, GATEWAY_HEDGE_DELAY};
 use mesh::transport::{Framing, LaneSwitch, StallTimeouts};
+use tokio::time::timeout_at;
 use tokio_util::sync::CancellationToken;
 
 pub use super::flow_header::RemoteKey;
@@ -19,11 +21,13 @@ use super::gateways::Gateways;
 use super::local::wait_for_identity;
 use super::mover::{Mover, PathDownToken};
 use super::peer::PeerConnection;
+use super::routes::Route;
 use super::tunnel_lease::TunnelHold;
 use crate::error::UpstreamError;
 use crate::http::body::chain;
 use crate::http2::Settings;
 use crate::records::access::{GatewayPath, MoveCount};
+use crate::transport::doubts::Subject;
 use crate::transport::lane::Laned;
 use crate::transport::migration::{Movable, MoveKey};
 use crate::transport::renewal;
@@ -42,10 +46,19 @@ pub struct RemoteRequest<'a> {
     pub timeout: Duration,
     /// For HTTP/2 on the connection. The path adds its own.
     pub settings: &'a Settings,
-    /// Gets the name of a pod that its gateway has reached, and whose handshake is overdue.
-    pub on_silent_pod: &'a (dyn Fn(&str) + Sync),
+    /// Gets the name of a pod that its gateway has reached, and whose handshake is late.
+    pub on_late_pod: &'a (dyn Fn(&str, Lateness) + Sync),
     /// Follows the paths between the gateways.
     pub path_down_token: PathDownToken,
+}
+
+/// How late the handshake of a pod is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Lateness {
+    /// The pod is in doubt.
+    Overdue,
+    /// The pod counts as unreachable.
+    Stalled,
 }
 
 /// Opens inner mTLS to a server in another cluster. The next gateway is tried when one cannot be reached or has no path. When
@@ -69,7 +82,7 @@ pub async fn remote(
     tokio::pin!(over);
 
     loop {
-        // Reached whenever the next gateway is due: at first, after a failure, and after the hedge delay.
+        // Reached whenever the next gateway is due: at first, after a failure, on a doubt, and after the hedge delay.
         match left.next() {
             Some(gateway) => {
                 let attempt = open_through(credentials, gateways, gateway, request, request.timeout);
@@ -87,8 +100,12 @@ pub async fn remote(
             pending.last().is_some_and(|it| failures.is_unproven(it.gateway.hbone_address, cluster, service));
         let hedge_delay = if is_doubtful { DOUBTFUL_HEDGE_DELAY } else { GATEWAY_HEDGE_DELAY };
         let has_no_path = last.as_ref().is_some_and(|it| it.denial == Some(Denial::ClusterUnreachable));
+        let pair = pending.last().map(|it| it.gateway).zip(left.clone().next());
+        let is_outdone = || pair.is_some_and(|(gateway, next)| gateways.is_outdone(gateway, next, cluster));
         let (gateway, outcome) = tokio::select! {
+            biased;
             answered = first_answer(&mut pending) => answered,
+            () = gateways.doubts.until(is_outdone) => continue,
             () = tokio::time::sleep(hedge_delay), if left.len() > 0 || has_no_path => {
                 // If the cluster is lost, stop waiting for the pending gateways. A gateway that has connected to the
                 // cluster by now would report a path, and a frozen gateway must not hide the loss.
@@ -182,14 +199,7 @@ async fn open_through(
             let parts = parts.map_err(|error| refusal(&error, &upstream))?;
             let accepted = accepted(&parts.headers);
             let lost = lost.insert(path_down_token(&accepted.path));
-            let handshake = async {
-                let timeouts = StallTimeouts::of(Duration::from_micros(accepted.round_trip_us.into()));
-                if let Ok(tls) = tokio::time::timeout(timeouts.stalled_after, handshake.as_mut()).await {
-                    return tls;
-                }
-                (request.on_silent_pod)(&accepted.endpoint);
-                handshake.await
-            };
+            let handshake = watch_handshake(gateways, request, &accepted, handshake.as_mut());
             let tls = tokio::select! {
                 tls = handshake => tls,
                 // The ServerHello will not come, or so late that another path is better.
@@ -232,8 +242,8 @@ async fn open_through(
     };
     let watchdog = gateways.watchdog(
         Arc::clone(gateway),
-        key.cluster.clone(),
-        key.service.clone(),
+        &tunnel.hold,
+        key.of_pod(&accepted.endpoint),
         round_trip,
         key.udp.then(|| Arc::clone(&lost)),
     );
@@ -242,6 +252,12 @@ async fn open_through(
     let mut lease = tunnel.hold;
     let own_address = lease.own_address();
     lease.set_accepted(&accepted, path_down);
+    let route = Route {
+        gateways: Arc::clone(gateways),
+        cluster: key.cluster.clone(),
+        gateway: gateway.hbone_address,
+        path: accepted.path.clone(),
+    };
     let via = GatewayPath {
         source_gateway: gateway.name.clone(),
         gateway: accepted.gateway,
@@ -273,9 +289,35 @@ async fn open_through(
     connection.own_address = own_address;
     connection.endpoint = accepted.endpoint;
     connection.hold = Some(Arc::new(hold));
+    connection.route = Some(Box::new(route));
     connection.path_down = lost;
     connection.datagrams = datagrams.map(|channel| Box::new(Some(channel).into()));
     Ok(connection.authenticated(credentials.clone(), peer))
+}
+
+/// Waits for the handshake of a pod that its gateway has reached, and reports when it is late.
+async fn watch_handshake<F: Future + Unpin>(
+    gateways: &Gateways,
+    request: &RemoteRequest<'_>,
+    accepted: &Accepted,
+    mut handshake: F,
+) -> F::Output {
+    let timeouts = StallTimeouts::of(Duration::from_micros(accepted.round_trip_us.into()));
+    let began = tokio::time::Instant::now();
+    // Twice, as for a request and its ping. Dials that are slow because all are busy would otherwise multiply.
+    if let Ok(tls) = timeout_at(began + timeouts.overdue_after * 2, &mut handshake).await {
+        return tls;
+    }
+
+    let doubt = gateways.doubts.raise(Subject::Remote(request.key.of_pod(&accepted.endpoint)));
+    (request.on_late_pod)(&accepted.endpoint, Lateness::Overdue);
+    if let Ok(tls) = timeout_at(began + timeouts.stalled_after, &mut handshake).await {
+        return tls;
+    }
+
+    (request.on_late_pod)(&accepted.endpoint, Lateness::Stalled);
+    drop(doubt);
+    handshake.await
 }
 
 /// The path between the gateways went down before anything of a request or flow was sent: another path is needed.

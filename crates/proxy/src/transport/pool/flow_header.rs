@@ -32,6 +32,11 @@ pub struct RemoteKey {
 }
 
 impl RemoteKey {
+    /// The key of one pod of the group.
+    pub(crate) fn of_pod(&self, name: &str) -> Self {
+        Self { pod: Some(name.to_owned()), ..self.clone() }
+    }
+
     pub(super) fn authority(&self) -> String {
         format!("{}:{}", self.service.clusterset_host(), self.port)
     }

@@ -2,34 +2,35 @@
 //!
 //! Each connection listens to the gateway's path events, so that requests that wait on a dead path are sent again.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use api::tunnel::{Accepted, PathEvent};
 use dial::{Chooser, Dialer};
+use futures_util::future::join_all;
 use http::{HeaderName, HeaderValue};
 use identity::{Credentials, KeyedSemaphore, PeerPolicy};
 use mesh::model::{ClusterName, LocalGateway, ServiceName, View};
-use mesh::request::{ClusterReach, GatewayReport, cluster_reach};
-use mesh::transport::{BestPath, GatewayRank, Grade};
+use mesh::transport::Grade;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::departures::Departures;
+use super::flow_header::RemoteKey;
 use super::gateway_failures::GatewayFailures;
 use super::local::{self, LocalKey};
 use super::reported_paths::{ClusterLinks, UsablePaths};
 use super::tunnel_lease::{GatewayConnection, TunnelLease};
-use super::{Policy, Pool};
+use super::{Lease, Policy, Pool};
 use crate::error::UpstreamError;
 use crate::hbone::{Connecting, H2Client, H2Io, Settings};
 use crate::http::body::chain;
-use crate::http2::{IsRemoved, STREAM_WINDOW, Watchdog, WatchedConnections};
+use crate::http2::{InnerWatch, IsRemoved, STREAM_WINDOW, Watchdog, WatchedConnections};
 use crate::overload::{Cost, Shares, Source};
 use crate::records::metrics::MoveMetrics;
+use crate::transport::doubts::{DoubtTable, Subject};
 use crate::transport::health::HealthTable;
 use crate::transport::lane::{self, DialLane, LaneToken, Laned};
 use crate::transport::tunnel::EventDecoder;
@@ -39,6 +40,8 @@ pub const PATHS: &str = "/isthmus/paths";
 /// The most connections to one service that move at once: 1,600 a second over a round trip of 40 ms.
 const MOVING_MAX: usize = 64;
 
+const POLICY: Policy = Policy { per_worker: false, ..Policy::SHARED };
+
 /// The newest view.
 pub type CurrentView = Arc<dyn Fn() -> Arc<View> + Send + Sync>;
 
@@ -47,8 +50,11 @@ pub type OnPathEvent = Arc<dyn Fn(&str, &PathEvent) + Send + Sync>;
 
 /// Connections to the local gateways.
 pub struct Gateways {
-    pool: Pool<SocketAddr, GatewayConnection>,
-    load: HealthTable<SocketAddr>,
+    pub(super) pool: Pool<SocketAddr, GatewayConnection>,
+    /// The flows of each gateway, and whether it can be connected to.
+    pub(super) health: HealthTable<SocketAddr>,
+    /// Those of the whole proxy.
+    pub(crate) doubts: DoubtTable,
     /// Held while [`Self::follow_reports`] connects.
     following: Arc<tokio::sync::Mutex<()>>,
     pub(super) failures: GatewayFailures,
@@ -58,7 +64,7 @@ pub struct Gateways {
     dialer: Dialer,
     pub(super) view: CurrentView,
     on_path_event: OnPathEvent,
-    links: ClusterLinks,
+    pub(super) links: ClusterLinks,
     /// Notifies subscribers whenever a gateway lists its lost clusters, or its reports end.
     loss_reports: watch::Sender<()>,
     /// Where lanes are charged.
@@ -80,8 +86,9 @@ impl Gateways {
     /// No connection is made before one is needed. `on_path_event` gets the gateway's name and the event.
     pub fn new(credentials: Credentials, dialer: Dialer, view: CurrentView, on_path_event: OnPathEvent) -> Self {
         Self {
-            pool: Pool::new(Policy { per_worker: false, ..Policy::SHARED }),
-            load: HealthTable::default(),
+            pool: Pool::new(POLICY),
+            health: HealthTable::default(),
+            doubts: DoubtTable::default(),
             failures: GatewayFailures::default(),
             watched: Arc::default(),
             credentials,
@@ -137,36 +144,6 @@ impl Gateways {
         self.links.round_trip(cluster.as_str())
     }
 
-    /// The verdict on a cluster.
-    pub(crate) fn reach(&self, cluster: &ClusterName) -> ClusterReach {
-        // Each request asks, and nearly always needs no more than this.
-        if self.links.has_path(cluster.as_str()) {
-            return ClusterReach::Reachable;
-        }
-
-        let is_relayed = (self.view)().clusters.get(cluster).is_some_and(|it| !it.peering.reach.relays().is_empty());
-        cluster_reach(&self.reports_on(cluster), is_relayed)
-    }
-
-    fn reports_on(&self, cluster: &ClusterName) -> Vec<GatewayReport> {
-        let mut reports = Vec::new();
-        self.pool.for_each(|_, connection, _| reports.push(connection.paths.on(cluster.as_str())));
-        reports
-    }
-
-    /// Whether a connected gateway has a usable path to a cluster. `None` if no gateway is connected.
-    pub(crate) fn has_path(&self, cluster: &ClusterName) -> Option<bool> {
-        self.reports_on(cluster).iter().map(|it| it.best_path != BestPath::Down).max()
-    }
-
-    /// Returns the clusters that are [lost](ClusterReach::Lost).
-    pub fn lost_clusters(&self) -> BTreeSet<ClusterName> {
-        let mut named = BTreeSet::new();
-        self.pool.for_each(|_, connection, _| named.extend(connection.paths.named_as_lost()));
-        named.retain(|cluster| self.reach(cluster) == ClusterReach::Lost);
-        named
-    }
-
     /// Returns a receiver that is notified whenever [`Self::lost_clusters`] may have changed.
     pub fn loss_reports(&self) -> watch::Receiver<()> {
         self.loss_reports.subscribe()
@@ -179,73 +156,84 @@ impl Gateways {
         let view = Arc::clone(view);
         telemetry::spawn(async move {
             let _turn = turn;
-            for gateway in view.gateways.values() {
-                let dial = || gateways.dial(gateway, mesh::timers::GATEWAY_HEDGE_DELAY);
-                drop(gateways.pool.get(&gateway.hbone_address, dial).await);
-            }
+            join_all(view.gateways.values().map(|it| gateways.connection(it, mesh::timers::GATEWAY_HEDGE_DELAY))).await;
         });
-    }
-
-    /// The gateways in the order in which to try them for a service in a cluster.
-    pub fn order(&self, view: &View, cluster: &ClusterName, service: &ServiceName) -> Vec<Arc<LocalGateway>> {
-        let mut best_paths = BTreeMap::new();
-        self.pool.for_each(|address, connection, _| {
-            best_paths.insert(*address, connection.paths.on(cluster.as_str()).best_path);
-        });
-        let mut gateways: Vec<_> = view.gateways.values().cloned().collect();
-        gateways.sort_by_cached_key(|gateway| {
-            let address = gateway.hbone_address;
-            let rank = GatewayRank {
-                best_path: best_paths.get(&address).copied().unwrap_or_default(),
-                has_failed: self.failures.for_cluster(address, cluster).obstacle().is_some(),
-                has_stalled: self.failures.for_service(address, cluster, service).obstacle().is_some(),
-                flows: self.load.get(&address).active,
-            };
-            (rank, rand::random::<u32>())
-        });
-        gateways
     }
 
     /// Opens a flow by CONNECT through one gateway.
     pub async fn open(
-        &self,
+        self: &Arc<Self>,
         gateway: &Arc<LocalGateway>,
         authority: &str,
         headers: Vec<(HeaderName, HeaderValue)>,
         timeout: Duration,
     ) -> Result<Tunnel, UpstreamError> {
-        let address = gateway.hbone_address;
-        let lease = self.pool.get(&address, || self.dial(gateway, timeout)).await?;
-        let load = self.load.entry(&address).start();
+        let lease = self.connection(gateway, timeout).await?;
+        let load = self.health.entry(&gateway.hbone_address).start();
         let connecting = lease.hbone.connect(authority, headers).await;
         let connecting = connecting.map_err(|error| UpstreamError::from_request(&error, &gateway.name))?;
         Ok(Tunnel { connecting, hold: TunnelLease::new(lease, load) })
     }
 
-    /// The check of an inner connection. If it stalls, the service avoids the gateway and `lost` is cancelled.
+    /// The check of an inner connection to a pod, on the flow of `lease`. If it stalls, the service avoids the
+    /// gateway and `lost` is cancelled.
     pub(super) fn watchdog(
         &self,
         gateway: Arc<LocalGateway>,
-        cluster: ClusterName,
-        service: ServiceName,
+        lease: &TunnelLease,
+        pod: RemoteKey,
         round_trip: Duration,
         lost: Option<Arc<CancellationToken>>,
     ) -> Arc<Watchdog> {
         let failures = self.failures.clone();
-        Watchdog::new(round_trip, Arc::clone(&self.watched), move || {
+        let RemoteKey { cluster, service, .. } = pod.clone();
+        let on_stall = move || {
             if failures.for_service(gateway.hbone_address, &cluster, &service).obstacle().is_none() {
                 tracing::warn!(gateway = gateway.name, %cluster, %service, "a connection to another cluster has stalled; hint: run `hubctl check`");
             }
             failures.record_stall(gateway.hbone_address, &cluster, &service);
             lost.iter().for_each(|lost| lost.cancel());
-        })
+        };
+
+        let inner = InnerWatch::new(round_trip, Arc::clone(&self.watched), lease.watchdog(), on_stall);
+        Watchdog::new(self.doubts.clone(), Subject::Remote(pod), Some(inner))
+    }
+
+    async fn connection(
+        self: &Arc<Self>,
+        gateway: &Arc<LocalGateway>,
+        timeout: Duration,
+    ) -> Result<Lease<GatewayConnection>, UpstreamError> {
+        let dial = || Arc::clone(self).dial_watched(Arc::clone(gateway), timeout);
+        self.pool.get_outliving(&gateway.hbone_address, POLICY, &[], dial).await
+    }
+
+    async fn dial_watched(
+        self: Arc<Self>,
+        gateway: Arc<LocalGateway>,
+        timeout: Duration,
+    ) -> Result<GatewayConnection, UpstreamError> {
+        local::wait_for_identity(&self.credentials).await?;
+
+        let address = gateway.hbone_address;
+        let dial = async {
+            let dialled = self.dial(&gateway, timeout).await;
+            match &dialled {
+                Ok(_) => self.health.entry(&address).lock().record_reached(),
+                Err(_) => self.health.record_unreachable(&address),
+            }
+            self.doubts.announce();
+            dialled
+        };
+        self.doubts.watch_dial(Subject::Proxy(address), Duration::ZERO, dial, |_| {}).await
     }
 
     async fn dial(&self, gateway: &Arc<LocalGateway>, timeout: Duration) -> Result<GatewayConnection, UpstreamError> {
         let upstream = format!("the gateway {} at {}", gateway.name, gateway.hbone_address);
         let (view, address) = (Arc::clone(&self.view), gateway.hbone_address);
         let is_removed = IsRemoved::new(move || view().gateways.values().all(|it| it.hbone_address != address));
-        let settings = Settings { stream_window: STREAM_WINDOW, is_removed, ..Settings::default() };
+        let watchdog = Some(Watchdog::local(self.doubts.clone(), Subject::Proxy(address)));
+        let settings = Settings { stream_window: STREAM_WINDOW, is_removed, watchdog, ..Settings::default() };
         let key = LocalKey { address, expected: gateway.identity.clone() };
         let connection =
             local::connect(self.dialer, &self.credentials, (&key, &upstream), timeout, None, settings).await?;
@@ -253,7 +241,7 @@ impl Gateways {
         let own_address = connection.own_address;
 
         let (watched, name, on_path_event) = (hbone.clone(), gateway.name.clone(), self.on_path_event.clone());
-        let paths = UsablePaths::new(self.links.clone());
+        let paths = UsablePaths::new(self.links.clone(), self.doubts.clone());
         let reported = paths.reported.clone();
         let departures = Departures::default();
         let announced = departures.clone();

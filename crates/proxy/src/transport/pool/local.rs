@@ -74,7 +74,7 @@ pub async fn connect(
 }
 
 /// Waits briefly for the proxy's own certificate: without one every peer would reject the connection and count as failed.
-pub(super) async fn wait_for_identity(credentials: &Credentials) -> Result<(), UpstreamError> {
+pub(crate) async fn wait_for_identity(credentials: &Credentials) -> Result<(), UpstreamError> {
     if credentials.svid().is_some() {
         return Ok(());
     }

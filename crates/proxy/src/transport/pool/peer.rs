@@ -14,6 +14,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::Pooled;
 use super::expiry::end_with_identity;
+use super::routes::Route;
 use super::tunnel_lease::TunnelHold;
 use crate::error::UpstreamError;
 use crate::http::body::{Body, chain};
@@ -49,6 +50,8 @@ pub struct PeerConnection {
     round_trip: Duration,
     /// The underlying flow, through a local gateway.
     pub(super) hold: Option<Arc<TunnelHold>>,
+    /// The hops of that flow.
+    pub(super) route: Option<Box<Route>>,
     /// Cancelled when the path between the gateways goes down, and for a UDP port also when the connection stalls.
     pub(crate) path_down: Arc<CancellationToken>,
     /// Cancelled with `path_down`, and when a proxy is silent.
@@ -61,6 +64,10 @@ impl Pooled for PeerConnection {
     fn is_usable(&self) -> bool {
         // A gateway that drains finishes its flows, but they have to end soon.
         self.hold.as_ref().is_none_or(|hold| hold.is_usable()) && !self.lost.is_cancelled() && self.client.is_usable()
+    }
+
+    fn is_set_aside(&self) -> bool {
+        self.route.as_ref().is_some_and(|route| route.has_better(&self.client))
     }
 
     fn has_room(&self, leased: usize) -> bool {
@@ -103,6 +110,7 @@ impl PeerConnection {
             accepted_flow_at: Mutex::default(),
             round_trip: settings.round_trip,
             hold: None,
+            route: None,
             path_down: Arc::default(),
             lost: CancellationToken::new(),
             datagrams: None,

@@ -77,7 +77,7 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
         let policy = request.policy;
         let Some(preconnect) = policy.preconnect else {
             let avoided = request.pods.evict_shunned(&mut slot.state.lock());
-            return self.get_with_policy(key, policy, || dial(avoided)).await;
+            return self.get_outliving(key, policy, &[], || dial(avoided)).await;
         };
 
         let mut caller = RequestTraits { short: request.short_request, has_own_dial: false, waited_too_long: false };
@@ -187,8 +187,7 @@ fn try_acquire<C: Pooled>(
 ) -> PreconnectStep<C> {
     let now = Instant::now();
     let mut state = slot.state.lock();
-    // Connections in use live on through their leases.
-    state.connections.retain(|member| member.is_usable(now) && member.has_requests_left(policy));
+    state.refresh(|member| member.is_usable(now) && member.has_requests_left(policy));
     pods.follow_count(&mut state);
 
     let usable = pods.arrange(&mut state, now);

@@ -12,6 +12,8 @@ use mesh::request::GatewayReport;
 use mesh::transport::{BestPath, Grade};
 use parking_lot::{Mutex, MutexGuard};
 
+use crate::transport::doubts::{Doubt, DoubtTable, Subject};
+
 /// The paths that take new flows, of all gateways and by cluster; clones share them.
 #[derive(Clone, Default)]
 pub(super) struct ClusterLinks(Arc<Mutex<HashMap<String, Vec<ReportedLink>, RandomState>>>);
@@ -20,12 +22,17 @@ pub(super) struct ClusterLinks(Arc<Mutex<HashMap<String, Vec<ReportedLink>, Rand
 struct ReportedLink {
     grade: Grade,
     round_trip_ms: Option<u32>,
+    in_doubt: bool,
 }
 
 impl ReportedLink {
     /// `None` if the path gets no new flows.
     fn of(path: &PathEvent) -> Option<Self> {
-        (!path.superseded).then(|| Self { grade: grade_of(path), round_trip_ms: path.round_trip_ms })
+        (!path.superseded).then(|| Self {
+            grade: grade_of(path),
+            round_trip_ms: path.round_trip_ms,
+            in_doubt: path.in_doubt,
+        })
     }
 }
 
@@ -49,8 +56,8 @@ impl ClusterLinks {
         Some(Duration::from_millis(least.into()))
     }
 
-    pub(super) fn has_path(&self, cluster: &str) -> bool {
-        self.links().contains_key(cluster)
+    pub(super) fn has_sound_path(&self, cluster: &str) -> bool {
+        self.links().get(cluster).is_some_and(|links| links.iter().any(|it| !it.in_doubt))
     }
 
     fn add(&self, path: &PathEvent) {
@@ -102,15 +109,16 @@ impl ReportedPaths {
     /// What the gateway reports about a cluster. A gateway that has reported nothing is worth a try.
     pub(super) fn on(&self, cluster: &str) -> GatewayReport {
         let reports = self.reports();
-        let best_grade = reports.usable.values().filter(|it| it.cluster == cluster).map(grade_of).min();
-        let best_path = match best_grade {
-            Some(Grade::Bad) => BestPath::Lossy,
-            None if reports.has_reported => BestPath::Down,
-            Some(_) | None => BestPath::Good,
+        let offer = |path: &PathEvent| match grade_of(path) {
+            _ if path.in_doubt => BestPath::InDoubt,
+            Grade::Bad => BestPath::Lossy,
+            Grade::Near | Grade::Clean | Grade::Lossy => BestPath::Good,
         };
+        let best = reports.usable.values().filter(|it| it.cluster == cluster).map(offer).min();
+        let best_path = best.unwrap_or(if reports.has_reported { BestPath::Down } else { BestPath::Good });
 
         // The report of a path arrives sooner than the next list of lost clusters.
-        let is_lost = best_grade.is_none() && reports.lost.iter().any(|name| name == cluster);
+        let is_lost = best.is_none() && reports.lost.iter().any(|name| name == cluster);
         GatewayReport { best_path, is_lost: (!reports.has_ended).then_some(is_lost) }
     }
 
@@ -128,11 +136,14 @@ impl ReportedPaths {
 pub(super) struct UsablePaths {
     clusters: ClusterLinks,
     pub(super) reported: ReportedPaths,
+    doubts: DoubtTable,
+    /// By the id of their path.
+    held_doubts: BTreeMap<String, Doubt>,
 }
 
 impl UsablePaths {
-    pub(super) fn new(clusters: ClusterLinks) -> Self {
-        Self { clusters, reported: ReportedPaths::default() }
+    pub(super) fn new(clusters: ClusterLinks, doubts: DoubtTable) -> Self {
+        Self { clusters, reported: ReportedPaths::default(), doubts, held_doubts: BTreeMap::new() }
     }
 
     pub(super) fn update(&mut self, event: PathEvent) {
@@ -145,6 +156,9 @@ impl UsablePaths {
             return;
         }
 
+        let doubted_path = (event.usable && event.in_doubt).then(|| event.path.clone());
+        let _ended_doubt = self.held_doubts.remove(&event.path);
+
         reports.has_reported = true;
         let before = if event.usable {
             self.clusters.add(&event);
@@ -153,6 +167,10 @@ impl UsablePaths {
             reports.usable.remove(&event.path)
         };
         before.inspect(|path| self.clusters.remove(path));
+        drop(reports);
+
+        self.held_doubts.extend(doubted_path.map(|path| (path.clone(), self.doubts.raise(Subject::Path(path)))));
+        self.doubts.announce();
     }
 
     pub(super) fn to_vec(&self) -> Vec<PathEvent> {
@@ -174,7 +192,7 @@ mod tests {
 
     #[test]
     fn a_gateway_is_as_good_as_its_best_path_and_loss_moves_a_connection_once() {
-        let mut paths = UsablePaths::new(ClusterLinks::default());
+        let mut paths = UsablePaths::new(ClusterLinks::default(), DoubtTable::default());
         assert_eq!(paths.reported.on("west").best_path, BestPath::Good);
         for (path, usable, lossy, best) in [
             ("a", false, false, BestPath::Down),
@@ -202,7 +220,7 @@ mod tests {
     #[test]
     fn a_cluster_is_clean_while_all_its_paths_are_clean_or_near() {
         let clusters = ClusterLinks::default();
-        let mut paths = UsablePaths::new(clusters.clone());
+        let mut paths = UsablePaths::new(clusters.clone(), DoubtTable::default());
 
         for (path, near, clean, expected) in [
             ("a", true, false, Grade::Near),
@@ -226,7 +244,7 @@ mod tests {
             near,
             ..PathEvent::default()
         };
-        let [mut one, mut other] = [(); 2].map(|()| UsablePaths::new(clusters.clone()));
+        let [mut one, mut other] = [(); 2].map(|()| UsablePaths::new(clusters.clone(), DoubtTable::default()));
         assert!(!clusters.contains("west"));
         for (path, usable, near, expected) in [
             ("a", true, true, true),

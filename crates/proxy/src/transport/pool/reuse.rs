@@ -1,6 +1,7 @@
 //! Connections that carry one flow at a time, and then another. That saves the handshake, and no flow waits behind another's bytes.
 
 use std::hash::Hash;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
 
@@ -44,13 +45,13 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
         dial: impl FnOnce(Vec<String>) -> F,
     ) -> Result<Exclusive<C>, UpstreamError>
     where
-        F: Future<Output = Result<C, UpstreamError>>,
+        F: Future<Output = Result<C, UpstreamError>> + Send + 'static,
     {
         let slot = self.slot(key);
         let now = Instant::now();
         let avoided = {
             let mut state = slot.state.lock();
-            state.connections.retain(|member| member.is_usable(now));
+            state.refresh(|member| member.is_usable(now));
 
             let searches = state.dialling == 0 && spread::missing_pods(&state, pods, now) > 0;
             if let Some(unused) = pods.least_busy_unused(&state).filter(|_| !searches) {
@@ -62,9 +63,24 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
         };
 
         let _guard = DialGuard { slot: slot.clone() };
-        let connection = dial(avoided.clone()).await?;
-        preconnect::note_pick(&slot, &avoided, &connection);
-        Ok(Exclusive::Dialled(slot.admit_leased(&Policy::EXCLUSIVE_FLOWS, connection)))
+        let dialling = dial(avoided.clone());
+        let of_dial = Arc::clone(&slot);
+        let leasing = slot.orphans.adopt(async move {
+            let connection = dialling.await?;
+            preconnect::note_pick(&of_dial, &avoided, &connection);
+            Ok(Exclusive::Dialled(of_dial.admit_leased(&Policy::EXCLUSIVE_FLOWS, connection)))
+        });
+        leasing.await
+    }
+
+    /// Waits for a connection that stays out of the pool. Its dial may [outlive](super::outliving) the caller.
+    pub(crate) async fn dial_unpooled(
+        &self,
+        key: &K,
+        dial: impl Future<Output = Result<C, UpstreamError>> + Send + 'static,
+    ) -> Result<C, UpstreamError> {
+        let slot = self.slot(key);
+        slot.orphans.adopt(dial).await
     }
 }
 

@@ -12,7 +12,7 @@ use tokio_util::task::AbortOnDropHandle;
 use super::departures::Departures;
 use super::reported_paths::ReportedPaths;
 use super::{Lease, Pooled};
-use crate::http2::H2Client;
+use crate::http2::{H2Client, Watchdog};
 use crate::transport::health::LoadGuard;
 
 /// A connection to a gateway. Its events are followed for as long as it is in the pool or has a flow.
@@ -94,6 +94,11 @@ impl TunnelLease {
     /// The address from which this proxy has connected to the gateway.
     pub(super) fn own_address(&self) -> Option<IpAddr> {
         self.lease.own_address
+    }
+
+    /// The check of the connection to the gateway.
+    pub(super) fn watchdog(&self) -> Option<Arc<Watchdog>> {
+        self.lease.hbone.state.watchdog.clone()
     }
 
     /// Whether the gateway, and the connection behind it, still accept flows; if not, requests should move to another flow

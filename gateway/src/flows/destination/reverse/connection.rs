@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use api::tunnel::ReverseHello;
 use mesh::transport::Transport;
-use tokio::sync::oneshot;
+use tokio::sync::{oneshot, watch};
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -27,8 +27,13 @@ pub(super) struct ReverseConnection {
 }
 
 impl ReverseConnection {
-    /// Dials, and serves the streams of the other gateway in a task.
-    pub(super) async fn dial(context: &Arc<Context>, target: &Target, transport: Transport) -> Result<Self, String> {
+    /// Dials, and serves the streams of the other gateway in a task. `changed` is notified when it goes down or up.
+    pub(super) async fn dial(
+        context: &Arc<Context>,
+        target: &Target,
+        transport: Transport,
+        changed: watch::Sender<()>,
+    ) -> Result<Self, String> {
         let paths = context.paths.context();
         let (sender, first_stream) = oneshot::channel();
         let (serving, socket) = match transport {
@@ -57,7 +62,7 @@ impl ReverseConnection {
         };
         heartbeat::send_hello(&mut io, &hello).await.map_err(|error| error.to_string())?;
 
-        let echoes = Arc::new(Echoes::default());
+        let echoes = Arc::new(Echoes::new(changed));
         let retired = CancellationToken::new();
         let connection = Self { echoes: Arc::clone(&echoes), _retire: retired.clone().drop_guard() };
         let flows = io.flows().clone();
@@ -70,7 +75,7 @@ impl ReverseConnection {
                 _ = heartbeat::send(io, rtt, socket.as_deref(), &echoes) => {}
                 () = until_unused(&retired, &flows) => {}
             }
-            echoes.are_missing.store(true, Ordering::Relaxed);
+            echoes.set_missing(true);
         });
         Ok(connection)
     }
@@ -81,7 +86,7 @@ impl ReverseConnection {
 
     /// Whether its heartbeats are answered.
     pub(super) fn is_up(&self) -> bool {
-        !self.echoes.are_missing.load(Ordering::Relaxed)
+        !self.echoes.are_missing()
     }
 }
 
