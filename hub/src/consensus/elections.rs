@@ -11,11 +11,12 @@ use tokio::time::Instant;
 
 use super::handle::Consensus;
 use super::leadership::leadership;
+use super::reachable::Dialable;
 use crate::peer::NodeStatus;
 use crate::raft_types::{LogId, Vote, is_quorum};
 
-/// A node with a full disk waits this much longer: it leads only if no other does, and can then serve reads.
-const FULL_DISK_DELAY: Duration = Duration::from_secs(5);
+/// A node with a full disk, or one that the others cannot dial, waits this much longer. It leads only if no other does.
+const UNFIT_DELAY: Duration = Duration::from_secs(5);
 
 /// The time since this node's vote last changed.
 struct Round {
@@ -73,7 +74,8 @@ impl Consensus {
         }
         let silence = self.timers().in_quorum_at.max(round.began).elapsed();
         let delay = self.timing().election_delay(round.elections, round.random);
-        silence >= delay && (self.environment.disk_full().is_none() || silence >= delay + FULL_DISK_DELAY)
+        let is_fit = || self.environment.disk_full().is_none() && self.dialable() != Dialable::No;
+        silence >= delay && (is_fit() || silence >= delay + UNFIT_DELAY)
     }
 
     async fn wins_pre_vote(&self) -> bool {

@@ -13,6 +13,7 @@ use tokio::time::Instant;
 use super::leadership::leadership;
 use super::leases::Leases;
 use super::proposer::Proposer;
+use super::reachable::{Dialable, dialable};
 use super::read_index::ReadIndex;
 use crate::environment::Environment;
 use crate::metrics::Metrics;
@@ -110,6 +111,12 @@ impl Consensus {
         id == self.id() || self.peers.contacts().answered_within(id, self.timing().quorum_timeout())
     }
 
+    /// Whether the others can dial this node.
+    pub(super) fn dialable(&self) -> Dialable {
+        let reports = self.peers.contacts().reports_within(self.timing().quorum_timeout());
+        dialable(self.id(), self.members().membership(), &reports)
+    }
+
     /// Resolves when this node has been without a quorum for some seconds: its state may be outdated.
     pub(crate) async fn quorum_lost(&self) {
         let _ = self.has_quorum.subscribe().wait_for(|has| !has).await;
@@ -145,6 +152,7 @@ impl Consensus {
         let last_log_id = self.raft.data_metrics().borrow().last_log;
         let applied_index = self.replica.position().borrow().index;
         let in_quorum_at = self.timers().in_quorum_at;
+        let unanswered_probes = self.peers.contacts().unanswered_probes();
         NodeStatus {
             version: env!("CARGO_PKG_VERSION").to_owned(),
             max_feature_level: FeatureLevel::LATEST,
@@ -161,6 +169,7 @@ impl Consensus {
             members: self.addresses(),
             advertised: self.members().nodes().map(|(id, node)| (*id, node.api_for_clients().clone())).collect_tree(),
             voters: self.members().voter_ids().collect_tree(),
+            unanswered_probes,
         }
     }
 }

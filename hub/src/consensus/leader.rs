@@ -11,6 +11,7 @@ use super::handle::Consensus;
 use super::leadership::while_leading;
 use super::members::MemberChange;
 use super::proposer::HUB_ACTOR;
+use super::reachable::Dialable;
 use crate::peer::{NameClaim, NodeRequest, NodeResponse};
 
 impl Consensus {
@@ -101,7 +102,8 @@ impl Consensus {
                 let proposer = self.proposer.clone();
                 async move { proposer.propose(HUB_ACTOR.to_owned(), action).await }
             };
-            let leadership = self.confirmed_leadership();
+            // Renewals do not reach a leader that cannot be dialled.
+            let leadership = self.confirmed_leadership().filter(|_| self.dialable() == Dialable::Yes);
             let leases = self.leases.expired(leadership, &self.replica).into_iter();
             let drills = leadership.map(|_| self.replica.read(|state| state.ended_drills(self.environment.now_ms())));
             let stopped = self.leases.stopped(leadership, &self.replica).into_iter();

@@ -8,6 +8,7 @@ use tokio::time::Instant;
 
 use super::handle::Consensus;
 use super::leadership::leadership;
+use super::reachable::Dialable;
 use crate::raft_types::is_quorum;
 use crate::timing::Timing;
 
@@ -34,7 +35,15 @@ impl Consensus {
 
     fn should_yield(&self, disk_full: bool) -> bool {
         let yielded_within = |time| self.timers().yielded_at.is_some_and(|at| at.elapsed() < time);
-        if disk_full && self.others_have_space() && !yielded_within(YIELD_INTERVAL) {
+        let lacks_space = disk_full && self.others_have_space() && !yielded_within(YIELD_INTERVAL);
+        // Between two silences, the answers to its heartbeats tell it whether it has been replaced.
+        let is_unreachable = self.dialable() == Dialable::No && !yielded_within(self.timing().yield_time() * 4 / 3);
+        if is_unreachable {
+            tracing::warn!(
+                "the other nodes cannot dial this leader, so it gives way; hint: check its load balancer and firewall"
+            );
+        }
+        if lacks_space || is_unreachable {
             self.timers().yielded_at = Some(Instant::now());
         }
         // Without a quorum, its heartbeats would only keep those that still hear them from electing another.
@@ -63,6 +72,7 @@ impl Consensus {
         loop {
             for (id, address) in self.addresses().into_iter().filter(|(id, _)| *id != self.id()) {
                 let peers = Arc::clone(&self.peers);
+                peers.contacts().count_probe(id);
                 pending.spawn(async move {
                     let status = peers.probe(id, &address).await?;
                     let takes_part = status.admitted && status.history_id == peers.envelope(id).history_id;

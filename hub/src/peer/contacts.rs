@@ -3,8 +3,11 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
+use mesh::CollectTree as _;
 use tokio::time::Instant;
 
+use super::messages::NodeStatus;
+use crate::consensus::UnansweredProbes;
 use crate::raft_types::{NodeId, Vote};
 
 /// The round trip is the shortest of this many probes: handshakes and busy moments do not indicate distance.
@@ -16,6 +19,10 @@ pub(crate) struct Contacts(BTreeMap<NodeId, Contact>);
 #[derive(Default)]
 struct Contact {
     answered: Option<Instant>,
+    /// The routine probes that it was sent since then.
+    unanswered_probes: u32,
+    /// Its own counts of those, and when it reported them.
+    report: Option<(Instant, UnansweredProbes)>,
     /// The leadership that it last accepted an append of, and when that was sent.
     followed: Option<(Vote, Instant)>,
     /// The vote for which it last rejected this node as leader.
@@ -30,7 +37,30 @@ struct Contact {
 
 impl Contacts {
     pub(super) fn record_answer(&mut self, node: NodeId) {
-        self.0.entry(node).or_default().answered = Some(Instant::now());
+        let contact = self.0.entry(node).or_default();
+        contact.answered = Some(Instant::now());
+        contact.unanswered_probes = 0;
+    }
+
+    pub(crate) fn count_probe(&mut self, node: NodeId) {
+        let probes = &mut self.0.entry(node).or_default().unanswered_probes;
+        *probes = probes.saturating_add(1);
+    }
+
+    pub(crate) fn unanswered_probes(&self) -> UnansweredProbes {
+        self.0
+            .iter()
+            .map(|(node, contact)| (*node, contact.unanswered_probes))
+            .filter(|(_, probes)| *probes > 0)
+            .collect_tree()
+    }
+
+    /// What the others have reported about their probes within this time.
+    pub(crate) fn reports_within(&self, time: Duration) -> BTreeMap<NodeId, UnansweredProbes> {
+        let recent = |(node, contact): (&NodeId, &Contact)| {
+            contact.report.as_ref().filter(|(at, _)| at.elapsed() < time).map(|(_, probes)| (*node, probes.clone()))
+        };
+        self.0.iter().filter_map(recent).collect_tree()
     }
 
     pub(super) fn record_following(&mut self, node: NodeId, vote: Vote, sent: Instant) {
@@ -49,9 +79,10 @@ impl Contacts {
         self.0.values().filter_map(|contact| contact.higher_vote).find(|vote| vote.leader_id > leadership.leader_id)
     }
 
-    pub(super) fn record_probe(&mut self, node: NodeId, rtt: Duration, disk_full: bool) {
+    pub(super) fn record_probe(&mut self, node: NodeId, rtt: Duration, status: &NodeStatus) {
         let contact = self.0.entry(node).or_default();
-        contact.disk_full = disk_full;
+        contact.disk_full = status.disk_full;
+        contact.report = Some((Instant::now(), status.unanswered_probes.clone()));
         contact.rtts.push_front(rtt);
         contact.rtts.truncate(RTT_SAMPLES);
     }

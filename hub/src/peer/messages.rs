@@ -6,6 +6,7 @@ use hub_state::{Action, Checkpoint, Claim, FeatureLevel, HistoryId, Outcome, Rea
 use mesh::model::ClusterName;
 use serde::{Deserialize, Serialize};
 
+use crate::consensus::UnansweredProbes;
 use crate::raft_types::{HubNode, LogId, NodeId, SnapshotMeta, Vote};
 
 /// What only the leader can do.
@@ -129,6 +130,8 @@ pub(crate) struct NodeStatus {
     /// The API addresses of voters and learners, as seen from any other location.
     pub(crate) advertised: BTreeMap<NodeId, String>,
     pub(crate) voters: BTreeSet<NodeId>,
+    /// Shows which members it cannot dial.
+    pub(crate) unanswered_probes: UnansweredProbes,
 }
 
 impl NodeStatus {

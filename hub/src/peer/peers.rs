@@ -173,7 +173,7 @@ impl Peers {
             Err(refusal) if !was_outdated => tracing::error!("{}", refusal.message()),
             Err(_) => {}
         }
-        self.contacts().record_probe(node, rtt, status.disk_full);
+        self.contacts().record_probe(node, rtt, &status);
         Ok(status)
     }
 

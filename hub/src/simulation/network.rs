@@ -24,6 +24,8 @@ pub(super) struct Links {
     pub(super) bytes_per_ms: Option<u64>,
     /// From, to.
     pub(super) cut: BTreeSet<(NodeId, NodeId)>,
+    /// Nodes that no other can dial. Their own calls get answers.
+    pub(super) undialable: BTreeSet<NodeId>,
     /// Nodes that stand for the previous release: they report its level, and must meet no newer format.
     pub(super) previous_release: BTreeSet<NodeId>,
     /// Nodes that report a level below the floor.
@@ -95,6 +97,9 @@ impl Network {
 
     async fn round_trip(self, from: NodeId, to: NodeId, message: PeerMessage) -> Option<Result<Vec<u8>, Status>> {
         self.travel(from, to, message.size()).await?;
+        if self.links().undialable.contains(&to) {
+            return None;
+        }
         let answer = self.deliver(to, message).await;
         self.travel(to, from, 0).await.map(|()| answer)
     }

@@ -230,6 +230,32 @@ fn a_leader_that_is_heard_but_hears_nothing_is_replaced() {
 }
 
 #[test]
+fn a_leader_that_nobody_can_dial_is_replaced_for_good_and_expires_no_lease() {
+    scenario(THREE, async |world, east| {
+        east.renew_at(2).await.unwrap();
+        world.network.links().undialable = [1].into();
+
+        // The agent keeps renewing through a follower.
+        let began = tokio::time::Instant::now();
+        let mut replaced_after = None;
+        while began.elapsed() < seconds(60) {
+            let _ = timeout(seconds(1), east.renew_at(2)).await;
+            sleep(seconds(1) / 4).await;
+            match world.leader() {
+                Some(2 | 3) => _ = replaced_after.get_or_insert(began.elapsed()),
+                leader => assert!(replaced_after.is_none(), "the leader is {leader:?} again"),
+            }
+        }
+        assert!(replaced_after.is_some_and(|time| time < seconds(10)), "{replaced_after:?}");
+
+        let replica = world.node(2).unwrap().replica.clone();
+        let lease = replica.read(|state| state.resources()[&Key::Lease(east.cluster.clone())].value.clone());
+        assert!(matches!(lease, Value::Lease(lease) if lease.live && lease.epoch == 1));
+        timeout(seconds(1), world.node(1).unwrap().quorum_lost()).await.expect("its alert fires");
+    });
+}
+
+#[test]
 fn a_node_that_returns_causes_no_election() {
     scenario(THREE, async |world, _| {
         let before = term(world, 1);

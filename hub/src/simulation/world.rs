@@ -216,6 +216,7 @@ impl World {
         let mut links = self.network.links();
         (links.jitter_ms, links.loss_percent) = (0, 0);
         links.cut.clear();
+        links.undialable.clear();
     }
 
     /// The node with the latest leadership that a quorum follows.
