@@ -52,6 +52,7 @@ mod released;
 mod rollout;
 pub mod routine;
 pub mod scopes;
+pub mod stalls;
 mod tools;
 pub use association::Association;
 pub use baseline::BaselineLoad;

@@ -53,7 +53,7 @@ pub(crate) struct Arguments {
     #[arg(long)]
     pub(crate) profile: bool,
     /// Build only the sidecar and the gateway, optimised and incrementally, and take the other programs from the dev
-    /// build. For `pair`, `wan`, `distance`, `unmeshed`, `zones`, `long`, `ingress`, `incidents` and `instructions`; the figures are not for
+    /// build. For `pair`, `wan`, `distance`, `unmeshed`, `zones`, `long`, `ingress`, `incidents`, `stalls` and `instructions`; the figures are not for
     /// publication.
     #[arg(long, conflicts_with = "write_docs")]
     pub(crate) quick: bool,
@@ -109,6 +109,8 @@ pub(crate) enum Part {
     Limits,
     /// Overloaded, slow and failing pods beside an idle cluster, with Envoy's load-aware policy too. A run takes at least 30 s.
     Incidents,
+    /// Links, gateways and pods that fall silent, beside Envoy with and without health checks. A run takes at least 12 s.
+    Stalls,
     /// An outbound-only cluster beside a reachable one, a machine member, and one gateway with 200 idle sites.
     Sites,
     /// Instructions and allocations of a proxy for one request, by callgrind; little depends on the machine's load.
@@ -131,6 +133,7 @@ impl Part {
             Self::Routes => "routes",
             Self::Limits => "limits",
             Self::Incidents => "incidents",
+            Self::Stalls => "stalls",
             Self::Sites => "sites",
             Self::Instructions => "instructions",
         }
@@ -148,6 +151,7 @@ impl Part {
                 | Self::Long
                 | Self::Ingress
                 | Self::Incidents
+                | Self::Stalls
                 | Self::Instructions
         )
     }

@@ -67,16 +67,16 @@ impl Hop {
     }
 }
 
-fn typed(name: &str, mut config: Value) -> Value {
+pub(crate) fn typed(name: &str, mut config: Value) -> Value {
     config["@type"] = format!("type.googleapis.com/envoy.extensions.{name}").into();
     config
 }
 
-fn address(of: SocketAddr) -> Value {
+pub(crate) fn address(of: SocketAddr) -> Value {
     json!({"socket_address": {"address": of.ip().to_string(), "port_value": of.port()}})
 }
 
-fn tls(certificates: &Certificates) -> Value {
+pub(crate) fn tls(certificates: &Certificates) -> Value {
     let file = |name: &str| json!({"filename": certificates.file(name)});
     json!({
         "tls_params": {"tls_minimum_protocol_version": "TLSv1_3", "tls_maximum_protocol_version": "TLSv1_3"},
@@ -85,7 +85,7 @@ fn tls(certificates: &Certificates) -> Value {
     })
 }
 
-fn cluster(name: &str, at: SocketAddr, transport: Option<Value>) -> Value {
+pub(crate) fn cluster(name: &str, at: SocketAddr, transport: Option<Value>) -> Value {
     let mut cluster = json!({
         "name": name,
         "type": "STATIC",
@@ -118,7 +118,7 @@ fn upstream(certificates: &Certificates, hop: &Hop) -> Option<Value> {
     ))
 }
 
-fn http(cluster: &str) -> Value {
+pub(crate) fn http(cluster: &str) -> Value {
     let route = json!({"match": {"prefix": "/"}, "route": {"cluster": cluster, "timeout": "0s"}});
     let manager = json!({
         "stat_prefix": "http",
@@ -164,7 +164,7 @@ fn filter(hop: &Hop, cluster: &str, is_server: bool) -> Value {
     filter
 }
 
-fn tcp(cluster: &str) -> Value {
+pub(crate) fn tcp(cluster: &str) -> Value {
     let config = typed("filters.network.tcp_proxy.v3.TcpProxy", json!({"stat_prefix": "tcp", "cluster": cluster}));
     json!({"name": "tcp", "typed_config": config})
 }
@@ -186,7 +186,7 @@ fn accept_connect(cluster: &str) -> Value {
     filter
 }
 
-fn listener(name: &str, at: SocketAddr, filter: Value, downstream: Option<Value>) -> Value {
+pub(crate) fn listener(name: &str, at: SocketAddr, filter: Value, downstream: Option<Value>) -> Value {
     let mut chain = json!({"filters": [filter]});
     if let Some(context) = downstream {
         chain["transport_socket"] = json!({"name": "envoy.transport_sockets.tls", "typed_config": context});
@@ -194,11 +194,11 @@ fn listener(name: &str, at: SocketAddr, filter: Value, downstream: Option<Value>
     json!({"name": name, "address": address(at), "filter_chains": [chain]})
 }
 
-fn everywhere(port: u16) -> SocketAddr {
+pub(crate) fn everywhere(port: u16) -> SocketAddr {
     (Ipv4Addr::UNSPECIFIED, port).into()
 }
 
-fn local(port: u16) -> SocketAddr {
+pub(crate) fn local(port: u16) -> SocketAddr {
     (Ipv4Addr::LOCALHOST, port).into()
 }
 
@@ -242,17 +242,21 @@ pub(crate) fn ingress(certificates: &Certificates, [own, backend]: [SocketAddr; 
     json!({"listeners": [listener("ingress", own, manager, Some(downstream))], "clusters": [cluster("backend", backend, None)]})
 }
 
-/// The gateway's: it reads only the SNI.
+/// The gateway's.
 pub(crate) fn gateway(far: Ipv4Addr) -> Value {
-    let inspector = typed("filters.listener.tls_inspector.v3.TlsInspector", json!({}));
-    let chains =
-        FAR_HOPS.map(|hop| json!({"filter_chain_match": {"server_names": [hop.sni()]}, "filters": [tcp(&hop.sni())]}));
-    let passing = json!({
-        "name": "sni",
-        "address": address(everywhere(GATEWAY)),
-        "listener_filters": [{"name": "envoy.filters.listener.tls_inspector", "typed_config": inspector}],
-        "filter_chains": chains,
-    });
+    let passing = by_sni(everywhere(GATEWAY), &FAR_HOPS.map(|hop| hop.sni()));
     let clusters = FAR_HOPS.map(|hop| cluster(&hop.sni(), (far, hop.client_port + SERVER_OFFSET).into(), None));
     json!({"listeners": [passing], "clusters": clusters})
+}
+
+/// A listener that reads only the SNI, and passes each connection to the cluster of that name.
+pub(crate) fn by_sni(at: SocketAddr, names: &[String]) -> Value {
+    let inspector = typed("filters.listener.tls_inspector.v3.TlsInspector", json!({}));
+    let chain = |name: &String| json!({"filter_chain_match": {"server_names": [name]}, "filters": [tcp(name)]});
+    json!({
+        "name": "sni",
+        "address": address(at),
+        "listener_filters": [{"name": "envoy.filters.listener.tls_inspector", "typed_config": inspector}],
+        "filter_chains": Vec::from_iter(names.iter().map(chain)),
+    })
 }

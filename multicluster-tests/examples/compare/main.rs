@@ -28,6 +28,7 @@ mod route_objects;
 mod routes;
 mod setup;
 mod sites;
+mod stalls;
 mod tracing;
 mod unmeshed;
 mod usage;
@@ -93,6 +94,10 @@ fn measure(part: Part, arguments: &Arguments) {
             let arguments = &arguments.lasting_at_least(incidents::SECONDS_MIN);
             runtime().block_on(incidents::measure(arguments)).publish(part, arguments);
         }
+        Part::Stalls => {
+            let arguments = &arguments.lasting_at_least(stalls::SECONDS_MIN);
+            stalls::measure(arguments).publish(part, arguments);
+        }
         Part::Sites => sites::measure(arguments).publish(part, arguments),
         _ => measure_on_common_fleet(part, arguments),
     }
@@ -114,7 +119,13 @@ fn measure_on_common_fleet(part: Part, arguments: &Arguments) {
             }
             Part::Dns => dns_shim::measure(scenario, arguments).await,
             Part::Instructions => instructions::measure(scenario, arguments).await,
-            Part::Agent | Part::Ingress | Part::Routes | Part::Incidents | Part::Limits | Part::Sites => {
+            Part::Agent
+            | Part::Ingress
+            | Part::Routes
+            | Part::Incidents
+            | Part::Limits
+            | Part::Sites
+            | Part::Stalls => {
                 unreachable!("they start their own fleets")
             }
         };

@@ -219,6 +219,14 @@ pub(crate) fn in_pod(scenario: &Scenario, pod: &str) -> Command {
     command
 }
 
+/// Istio's topology needs sidecars that reach the other cluster's gateway themselves.
+pub(crate) async fn admit_all_forwarding(scenario: &Scenario, clusters: &[&str]) {
+    for cluster in clusters {
+        let fabric = format!("{cluster}/fabric");
+        scenario.ok(&["fleet", "exec", &fabric, "--", "nft", "insert rule inet fabric forward accept"]).await;
+    }
+}
+
 impl<'a> EnvoySetup<'a> {
     pub(crate) async fn new(scenario: &'a Scenario, arguments: &Arguments) -> Self {
         Self::with_next_hop(scenario, arguments, "east/enear").await
@@ -230,12 +238,7 @@ impl<'a> EnvoySetup<'a> {
         let certificates = Certificates::new(&["envoy=envoy.example"]);
         let mut setup = Self { scenario, envoys: Vec::new(), certificates, workers: arguments.workers };
 
-        // Istio's topology needs sidecars that reach the other cluster's gateway themselves.
-        for fabric in ["east/fabric", "west/fabric"] {
-            scenario
-                .ok(&["fleet", "exec", fabric, "--", "nft", "insert", "rule", "inet", "fabric", "forward", "accept"])
-                .await;
-        }
+        admit_all_forwarding(scenario, &["east", "west"]).await;
 
         let (near, far, gateway) =
             (setup.address("east/enear"), setup.address("west/efar"), setup.address("west/egateway"));

@@ -23,6 +23,7 @@ mod partial_faults;
 mod partitions;
 mod privacy;
 mod processes;
+mod stalls;
 mod states;
 mod udp;
 mod udp_bursts;
