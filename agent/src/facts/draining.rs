@@ -20,7 +20,7 @@ pub(crate) struct DrainProgress {
     duration_ms: u64,
     /// The remaining share of the cluster, in percent. Older agents that share the store read it.
     share_percent: u32,
-    /// Where the shares stood that an evacuation or a drill has taken over, so that it brings no traffic back.
+    /// Where the shares stood that this drain has taken over from an earlier one, so that it brings no traffic back.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     ceiling_percent: Option<u32>,
     /// The same for the cluster's own callers. Set only for an evacuation.
@@ -50,16 +50,14 @@ pub(super) fn draining(
     let cluster: ClusterName = drain.cluster.parse().ok()?;
     let before = known.get(&cluster);
     let share_before = |is_own| before.and_then(|it| it.share(is_own, now_ms));
-    // A stored drain may lack its options.
     let same = before.filter(|it| it.requested_at_ms == drain.started_at_ms);
-    let has_options = drain.all || drain.for_ms.is_some();
     let own_ceiling = same.map_or_else(|| share_before(true), |it| it.own_ceiling_percent);
     let mut progress = DrainProgress {
         since_ms: same.map_or(now_ms, |it| it.since_ms),
         requested_at_ms: drain.started_at_ms,
         duration_ms: if drain.leaving { 0 } else { drain.over_ms },
         share_percent: 100,
-        ceiling_percent: same.map_or_else(|| share_before(false), |it| it.ceiling_percent).filter(|_| has_options),
+        ceiling_percent: same.map_or_else(|| share_before(false), |it| it.ceiling_percent),
         own_ceiling_percent: drain.all.then(|| own_ceiling.unwrap_or(100)),
         for_ms: drain.for_ms,
     };
@@ -82,8 +80,8 @@ mod tests {
         let known = &mut BTreeMap::new();
         let shares = [1_000_000, 1_004_000, 1_010_000].map(|now| share(known, 77, false, now));
         assert_eq!(shares, [100, 60, 0]);
-        assert_eq!(share(known, 78, false, 1_011_000), 100, "another request starts again");
-        assert_eq!(share(known, 79, true, 1_011_000), 0, "a leaving cluster is drained at once");
+        assert_eq!(share(known, 78, false, 1_011_000), 0, "another request brings no traffic back");
+        assert_eq!(share(&mut BTreeMap::new(), 79, true, 1_011_000), 0, "a leaving cluster is drained at once");
     }
 
     #[test]

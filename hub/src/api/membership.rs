@@ -21,7 +21,8 @@ impl HubService {
         };
 
         let cluster = ClusterName::new(cluster).map_err(invalid)?;
-        let drain = DrainRequest { cluster, role: caller.role.clone(), over_ms, options };
+        let mut drain = DrainRequest { cluster, role: caller.role.clone(), over_ms, options };
+        drain.over_ms = self.node.replica().read(|state| state.drain_ramp_ms(&drain, identity::now_ms()));
         self.change(&caller, drain.into_action(self.node.feature_level())).await
     }
 

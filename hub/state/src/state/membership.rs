@@ -16,6 +16,7 @@ use crate::drain::{DrainOptions, DrainRecord};
 use crate::key::{Key, Kind};
 use crate::key_range;
 use crate::refusal::Refusal;
+use crate::requests::DrainRequest;
 use crate::resource::{Resources, Value};
 use crate::state::State;
 
@@ -83,6 +84,13 @@ impl State {
     pub fn ended_drills(&self, now_ms: u64) -> Vec<ClusterName> {
         let drained = self.of_kind(Kind::Drain).filter_map(|(key, _)| key.cluster());
         drained.filter(|cluster| self.current_drain(cluster, now_ms).is_none()).cloned().collect()
+    }
+
+    /// The ramp to store for a request. One that repeats a drain whose ramp is over keeps that ramp, and so changes nothing.
+    pub fn drain_ramp_ms(&self, request: &DrainRequest, now_ms: u64) -> u64 {
+        let repeated = self.current_drain(&request.cluster, now_ms).filter(|(_, options)| *options == request.options);
+        let ended = repeated.filter(|(known, _)| now_ms >= known.started_at_ms.saturating_add(known.over_ms));
+        ended.map_or(request.over_ms, |(known, _)| known.over_ms)
     }
 
     fn current_drain(&self, cluster: &ClusterName, now_ms: u64) -> Option<(&DrainRecord, DrainOptions)> {

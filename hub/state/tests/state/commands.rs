@@ -313,6 +313,11 @@ fn a_cluster_drains_and_comes_back() {
     assert!(again.outcome.unwrap().replayed, "a retry does not restart the drain");
     let Value::Drain(record) = &state.resources()[&Key::Drain(cluster("east"))].value else { panic!("no drain") };
     assert_eq!((record.started_at_ms, record.over_ms, record.leaving), (5000, 60_000, false));
+
+    let options = hub_state::DrainOptions::default();
+    let slower = hub_state::DrainRequest { cluster: cluster("east"), role: Role::Operator, over_ms: 90_000, options };
+    assert_eq!([64_999, 65_000].map(|now| state.drain_ramp_ms(&slower, now)), [90_000, 60_000]);
+
     revision(apply(&mut state, drain(west.clone(), "west", 1)));
     revision(apply(&mut state, Action::Undrain { cluster: cluster("west"), role: west }));
     assert!(!state.resources().contains_key(&Key::Drain(cluster("west"))));
