@@ -7,6 +7,7 @@ use crate::access::{Access, Subject};
 use crate::cli::{Command, MachineCommand};
 use crate::context::options::GlobalOptions;
 use crate::installation::fleet;
+use crate::selection::Origin;
 
 /// A global option, and whether it is given.
 type Given = (&'static str, bool);
@@ -29,7 +30,10 @@ pub(crate) fn check(options: &GlobalOptions, command: &Command) -> Result<()> {
             refuse(&[installation, fleet], "the Kubernetes cluster of --context")
         }
         Subject::Fleet(own) => {
-            refuse(&[installation, (contexts.0, contexts.1 && !has_contexts_of_fleet(options))], "a fleet")?;
+            let operator =
+                ("--operator", options.operator.is_some() && options.operator_origin() == Origin::CommandLine);
+            let contexts = (contexts.0, contexts.1 && !has_contexts_of_fleet(options));
+            refuse(&[installation, contexts, operator], "a fleet")?;
 
             let Some((own, named)) = own.zip(options.fleet_option()) else { return Ok(()) };
             let [one, other] = [own, named].map(|path| path.canonicalize().or_else(|_| std::path::absolute(path)).ok());
@@ -67,6 +71,13 @@ mod tests {
 
     use super::*;
     use crate::cli::{Cli, EXAMPLES};
+
+    #[test]
+    fn a_fleet_command_rejects_a_credential() {
+        let Cli { options, command } = Cli::parse_from(["hubctl", "--operator", "other.json", "fleet", "down"]);
+        let error = check(&options, &command).unwrap_err().to_string();
+        assert!(error.contains("--operator names another target"), "{error}");
+    }
 
     /// Every command has an example.
     #[test]

@@ -44,11 +44,8 @@ pub(super) async fn run(context: &Context, options: Restore) -> Result<u8> {
 
     let has_data = matches!(&platform, Platform::Kubernetes(cluster) if !cluster.planned().is_empty());
     let loss = has_data.then(|| "replaces the data in the volumes of the hub's nodes".to_owned());
-    let change = format!(
-        "~ the hub begins again from revision {} of {}",
-        backup.state.revision(),
-        backup::date(backup.metadata.created_at_ms)
-    );
+    let change =
+        format!("~ restores revision {} of {}", backup.state.revision(), backup::date(backup.metadata.created_at_ms));
     if !platform.proposal(change, loss).is_approved(options.consent)? {
         return Ok(0);
     }
