@@ -78,6 +78,11 @@ impl LossProbe {
         self.acked_at
     }
 
+    /// The real RTT, while that of the transport includes an outage.
+    pub fn corrected_rtt(&self) -> Option<Duration> {
+        self.inflated.map(|_| self.rtt)
+    }
+
     fn ack_timeout(&self) -> Duration {
         LOSS_PROBE_INTERVAL.max(self.rtt * 3)
     }
@@ -165,6 +170,7 @@ mod tests {
         for _ in 0..50 {
             loss_probe.on_ack(now, sent, smoothed);
             smoothed = (smoothed * 7 + (now - sent)) / 8;
+            assert!(loss_probe.corrected_rtt().map_or(smoothed <= rtt * 2, |it| it == rtt));
             loss_probe.set_in_flight(0);
             let paced_over = smoothed / u32::try_from(loss_probe.window(now, WINDOW) / WINDOW).unwrap();
             assert!((rtt..=rtt * 2).contains(&paced_over), "one window takes {paced_over:?}");

@@ -94,6 +94,8 @@ pub(crate) struct Connection {
     health: Mutex<PathHealth>,
     writes: Arc<Writes>,
     probe_answered_at: SharedTime,
+    /// From the last observation. With QUIC's own RTT, the next silence after an outage would be noticed late.
+    corrected_rtt: Mutex<Option<Duration>>,
     /// What its lanes had sent at the last observation.
     sent_on_lanes: AtomicU64,
     link: Mutex<Link>,
@@ -136,6 +138,7 @@ impl Connection {
             origin,
             writes: Arc::default(),
             probe_answered_at: SharedTime::default(),
+            corrected_rtt: Mutex::default(),
             sent_on_lanes: AtomicU64::new(0),
             health: Mutex::new(PathHealth::new(Instant::now())),
             link: Mutex::new(Link::new(Instant::now())),
@@ -240,7 +243,8 @@ impl Connection {
     /// Smoothed round-trip time.
     pub(crate) fn rtt(&self) -> Duration {
         let of_probes = || Duration::from_micros(self.probe_rtt.load(Ordering::Relaxed));
-        self.wire.quic().map_or_else(of_probes, quinn::Connection::rtt)
+        let corrected = *self.corrected_rtt.lock();
+        corrected.unwrap_or_else(|| self.wire.quic().map_or_else(of_probes, quinn::Connection::rtt))
     }
 
     /// Records that a probe was answered, and its RTT.

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use identity::Side;
 use mesh::transport::Transport;
@@ -11,7 +11,7 @@ use proxy::io::stream::Io;
 use proxy::transport::renewal::Renewing;
 use quinn::VarInt;
 
-use super::quic::loss_probing::acked_at;
+use super::quic::loss_probing::loss_probe;
 use super::settings::TunnelSettings;
 use super::stream::{ConnectionFlows, TunnelIo};
 use super::tcp::{Counting, SocketBytes, http2_settings};
@@ -95,9 +95,14 @@ impl Opener {
     /// When the peer last showed that it hears this end.
     pub(crate) fn answered_at(&self) -> Option<Instant> {
         match self {
-            Self::Quic(connection) => acked_at(connection),
+            Self::Quic(connection) => loss_probe(connection).map(|it| it.acked_at()),
             Self::Tcp { bytes, .. } => bytes.received_at.get(),
         }
+    }
+
+    /// The real RTT, while that of QUIC includes an outage.
+    pub(crate) fn corrected_rtt(&self) -> Option<Duration> {
+        loss_probe(self.quic()?)?.corrected_rtt()
     }
 
     /// Whether HTTP/2 takes no more streams. One that was opened while the GOAWAY was under way fails unprocessed.

@@ -49,6 +49,7 @@ impl Connection {
     pub(crate) fn observe(&self, now: Instant) -> Vec<PathAction> {
         let totals = self.wire.totals();
         self.meter.update(self.with_lanes(totals));
+        *self.corrected_rtt.lock() = self.wire.corrected_rtt();
 
         // Lanes bypass the connection, but their requests are retried elsewhere when it is ejected.
         let sent_on_lanes = self.lanes.sent_bytes.load(Ordering::Relaxed);

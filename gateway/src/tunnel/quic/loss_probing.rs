@@ -32,9 +32,9 @@ pub(super) fn inner_controller(connection: &quinn::Connection) -> Option<Box<dyn
     Some(connection.congestion_state().into_any().downcast::<LossProbingController>().ok()?.inner)
 }
 
-/// When the peer last acknowledged a packet.
-pub(crate) fn acked_at(connection: &quinn::Connection) -> Option<Instant> {
-    Some(connection.congestion_state().into_any().downcast::<LossProbingController>().ok()?.loss_probe.acked_at())
+/// Returns a copy of what a connection knows about its acknowledgements.
+pub(crate) fn loss_probe(connection: &quinn::Connection) -> Option<LossProbe> {
+    Some(connection.congestion_state().into_any().downcast::<LossProbingController>().ok()?.loss_probe)
 }
 
 struct LossProbingController {
