@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use multicluster_tests::application::TEST_TIMEOUT;
-use multicluster_tests::stalls::{Caller, FalseAlarm, Fault, LOCAL, REMOTE, Sample, TCP_PORT, fleet};
+use multicluster_tests::stalls::{Caller, FalseAlarm, Fault, HTTP_PORT, LOCAL, REMOTE, Sample, TCP_PORT, fleet};
 use multicluster_tests::{NamespaceRuntime, Scenario, check_latency, eventually, step, with_netns_fleet};
 use rustix::process::Signal;
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
@@ -79,6 +79,10 @@ fn a_server_that_streams_hides_no_link_that_is_dead_in_the_other_direction() {
             fault.set(scenario, true, &[]).await;
             let began = Instant::now();
             let samples = caller.offer(RATE, 2 * WATCHED).await;
+            let to = format!("http://{REMOTE}.default.svc.clusterset.local:{HTTP_PORT}/");
+            let explained = scenario.ok(&["explain", "--from", "east/web", "--to", &to]).await;
+            let is_aside = explained.contains("is aside: no gateway has a path to its cluster");
+            assert_eq!(is_aside, fault == Fault::LinkOneWay, "{explained}");
             fault.set(scenario, false, &[]).await;
 
             // Beside downloads calls are slow anyway, so only failures count.

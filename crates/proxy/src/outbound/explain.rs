@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use admin_api::proxy::{Division, EndpointRow, PoolEntry, StreamRow};
-use mesh::request::{Condition, ConnectionFacts, EntryPoint, Health, RouteDecision, condition};
+use mesh::request::{Condition, ConnectionFacts, EntryPoint, Health, RouteDecision, RouteOutcome, condition};
 
 use super::Outbound;
 use super::context::{ExplainRequest, IngressKind, RequestContext};
@@ -96,6 +96,21 @@ impl Outbound {
         rows.extend(busy.iter().map(|(key, active)| row(String::new(), key, *active, false, 0)));
         rows.sort();
         rows
+    }
+
+    /// A sentence for each target of a decision that is not in good condition.
+    pub(super) fn troubles(&self, decision: &RouteDecision) -> Vec<String> {
+        let RouteOutcome::Forward { tiers } = &decision.outcome else { return Vec::new() };
+        let destination = self.0.destinations.of(decision);
+        let judge = Judge { engine: &self.0, decision, destination: &destination };
+        let now = std::time::Instant::now();
+
+        let keys = tiers.iter().flat_map(|tier| &tier.targets).filter_map(|target| TargetKey::of(decision, target));
+        let describe = |key: TargetKey| {
+            let condition = judge.target(&key, &self.0.health.get(&key), now);
+            (condition != Condition::Good).then(|| format!("{key} is {condition}"))
+        };
+        keys.filter_map(describe).collect()
     }
 
     /// How the requests of a decision are divided between clusters right now; `None` if they all stay in this one.

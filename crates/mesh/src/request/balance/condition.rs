@@ -200,9 +200,9 @@ impl fmt::Display for Condition {
         f.write_str(match self {
             Self::Good => "good",
             Self::Failing(Fault::Errors) => "failing: its last answer was an error",
-            Self::Failing(Fault::Slow | Fault::Hanging) => "failing: its application takes unusually long",
+            Self::Failing(Fault::Slow | Fault::Hanging) => "failing: its answers take unusually long",
             Self::Failing(Fault::OnlyErrors) => "failing: it answers only with errors",
-            Self::Failing(Fault::LosesRequests) => "failing: its application answers nothing",
+            Self::Failing(Fault::LosesRequests) => "failing: it answers nothing",
             Self::Unproven(_) => "unproven: it has not answered since a connection attempt failed",
             Self::Doubted(_) => "doubted: an answer is overdue",
             Self::Avoided(Obstacle::WarmingUp) => "aside: its cluster is warming up",

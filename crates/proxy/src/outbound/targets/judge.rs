@@ -46,7 +46,7 @@ impl Judge<'_> {
     }
 
     /// The condition of a target for the load balancer, apart from that of its pods.
-    pub(super) fn target(self, key: &TargetKey, health: &Health, now: Instant) -> Condition {
+    pub(crate) fn target(self, key: &TargetKey, health: &Health, now: Instant) -> Condition {
         condition(self.evidence(key, health), now)
     }
 
