@@ -48,7 +48,7 @@ pub use reachability::{Reachability, RemotePods};
 pub use reverse::{accepts_relayed, may_relay, needs_reverse_connections};
 pub use rivals::{Greeting, Rivals};
 pub use sharing::{INNER_LIFETIME, NewInnerConnection, Turnover, are_flows_brief, inner_lifetime_limit};
-pub use silence::{Silence, overdue_after};
+pub use silence::{DialDelay, Silence, overdue_after};
 pub use stalled::{STALL_MIN, STALL_URGENT, StalledFlow, stalled_to_reset};
 pub use takeover::{Callers, TAKEOVER_WAIT_MAX, awaited_callers};
 pub use window::{

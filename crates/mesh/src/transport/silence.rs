@@ -2,12 +2,33 @@
 
 use std::time::{Duration, Instant};
 
-use crate::timers::{OBSERVATION_SLACK, OVERDUE_MIN, OVERDUE_SLACK};
+use crate::timers::{DELAY_MEMORY, OBSERVATION_SLACK, OVERDUE_MIN, OVERDUE_SLACK};
 
 /// How long an answer may take on a hop with this round trip. A proxy then asks, and doubts the hop when that answer is
 /// overdue too.
 pub fn overdue_after(round_trip: Duration) -> Duration {
     OVERDUE_MIN.max(round_trip + OVERDUE_SLACK)
+}
+
+/// What a proxy's last successful dial took beyond its two round trips.
+///
+/// On a starved machine every dial is slow. Each doubt would then add a handshake, and make the others slower still.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct DialDelay {
+    delay: Duration,
+    measured_at: Option<Instant>,
+}
+
+impl DialDelay {
+    /// A dial has succeeded.
+    pub fn new(took: Duration, round_trip: Duration, now: Instant) -> Self {
+        Self { delay: took.saturating_sub(round_trip * 2), measured_at: Some(now) }
+    }
+
+    /// How much longer the proxy waits before it doubts anything.
+    pub fn patience(self, now: Instant) -> Duration {
+        if self.measured_at.is_some_and(|at| now < at + DELAY_MEMORY) { self.delay * 2 } else { Duration::ZERO }
+    }
 }
 
 /// Time in which this process did not run does not count, because the answer may be waiting to be read.

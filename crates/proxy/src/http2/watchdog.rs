@@ -159,7 +159,8 @@ impl Watchdog {
         let is_dead = |silence| {
             let is_closing = peer.is_closing.load(Ordering::Relaxed);
             // Once the peer counts as silent, the connection gets no streams and only a dial can tell more.
-            let is_doubted = silence >= self.overdue_after && !is_closing && !peer.was_silent();
+            let is_overdue = silence >= self.overdue_after + self.doubts.patience();
+            let is_doubted = is_overdue && !is_closing && !peer.was_silent();
             self.is_doubted.store(is_doubted, Ordering::Release);
             doubt = is_doubted.then(|| doubt.take().unwrap_or_else(|| self.doubts.raise(self.subject.clone())));
 

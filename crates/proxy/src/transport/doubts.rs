@@ -10,10 +10,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use mesh::transport::overdue_after;
+use mesh::timers::OVERDUE_MIN;
+use mesh::transport::{DialDelay, overdue_after};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
-use tokio::time::timeout;
+use tokio::time::{Instant, sleep};
 
 use super::pool::dial::RemoteKey;
 
@@ -39,6 +40,7 @@ struct Table {
     /// Each request asks, and nearly always needs no more than this.
     has_any: AtomicBool,
     changed: Notify,
+    dial_delay: Mutex<DialDelay>,
 }
 
 /// Keeps a subject in doubt until it is dropped.
@@ -79,16 +81,21 @@ impl DoubtTable {
         dial: impl Future<Output = Result<T, E>>,
         on_silence: impl FnOnce(&E),
     ) -> Result<T, E> {
+        let began = Instant::now();
         let mut dial = pin!(dial);
         let mut doubt = None;
-        let dialled = match timeout(overdue_after(round_trip) * 2, &mut dial).await {
-            Ok(dialled) => dialled,
-            Err(_) => {
+        let dialled = tokio::select! {
+            biased;
+            dialled = &mut dial => dialled,
+            () = self.until_dial_is_overdue(began, round_trip) => {
                 doubt = Some(self.raise(subject.clone()));
                 dial.await
             }
         };
 
+        if dialled.is_ok() {
+            *self.0.dial_delay.lock() = DialDelay::new(began.elapsed(), round_trip, Instant::now().into_std());
+        }
         match &dialled {
             // An older dial may wait for its next SYN for seconds yet.
             Ok(_) if !self.is_empty() => self.edit(|subjects| drop(subjects.remove(&subject))),
@@ -96,6 +103,20 @@ impl DoubtTable {
             Ok(_) | Err(_) => {}
         }
         dialled
+    }
+
+    /// Resolves when the two answers of a dial or a handshake are overdue.
+    pub(crate) async fn until_dial_is_overdue(&self, began: Instant, round_trip: Duration) {
+        let usual = overdue_after(round_trip) * 2;
+        sleep(usual).await;
+        while began.elapsed() < usual + self.patience() {
+            sleep(OVERDUE_MIN / 2).await;
+        }
+    }
+
+    /// How much longer than usual an answer may take, because dials are slow at the moment.
+    pub(crate) fn patience(&self) -> Duration {
+        self.0.dial_delay.lock().patience(Instant::now().into_std())
     }
 
     /// Resolves when `condition` holds. It is checked after each change of a doubt, and after [`Self::announce`].
@@ -144,8 +165,6 @@ impl Drop for Entry {
 
 #[cfg(test)]
 mod tests {
-    use tokio::time::sleep;
-
     use super::*;
 
     fn subject() -> Subject {
@@ -160,6 +179,21 @@ mod tests {
         assert!(table.contains(|| Some(subject())));
         drop(second);
         assert!(table.is_empty());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_dial_is_doubted_only_if_it_is_much_slower_than_the_last() {
+        let table = DoubtTable::default();
+        let mut doubted = Vec::new();
+        for millis in [500, 900, 1_500, 1, 500] {
+            let dial = async {
+                sleep(Duration::from_millis(millis)).await;
+                doubted.push(!table.is_empty());
+                Ok::<(), ()>(())
+            };
+            table.watch_dial(subject(), Duration::ZERO, dial, |()| {}).await.unwrap();
+        }
+        assert_eq!(doubted, [true, false, false, false, true]);
     }
 
     #[tokio::test(start_paused = true)]

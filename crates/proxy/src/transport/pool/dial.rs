@@ -302,16 +302,17 @@ async fn watch_handshake<F: Future + Unpin>(
     accepted: &Accepted,
     mut handshake: F,
 ) -> F::Output {
-    let timeouts = StallTimeouts::of(Duration::from_micros(accepted.round_trip_us.into()));
+    let round_trip = Duration::from_micros(accepted.round_trip_us.into());
     let began = tokio::time::Instant::now();
-    // Twice, as for a request and its ping. Dials that are slow because all are busy would otherwise multiply.
-    if let Ok(tls) = timeout_at(began + timeouts.overdue_after * 2, &mut handshake).await {
-        return tls;
+    tokio::select! {
+        biased;
+        tls = &mut handshake => return tls,
+        () = gateways.doubts.until_dial_is_overdue(began, round_trip) => {}
     }
 
     let doubt = gateways.doubts.raise(Subject::Remote(request.key.of_pod(&accepted.endpoint)));
     (request.on_late_pod)(&accepted.endpoint, Lateness::Overdue);
-    if let Ok(tls) = timeout_at(began + timeouts.stalled_after, &mut handshake).await {
+    if let Ok(tls) = timeout_at(began + StallTimeouts::of(round_trip).stalled_after, &mut handshake).await {
         return tls;
     }
 
