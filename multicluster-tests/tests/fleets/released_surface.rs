@@ -215,7 +215,9 @@ fn released_commands_keep_their_flags() {
     let page = include_str!("../../../docs/reference/hubctl.md");
     let flags = |help: &str| {
         let options = help.lines().map(str::trim_start).filter(|line| line.starts_with('-'));
-        let words = options.flat_map(|line| line.split([' ', ',', '[']).filter(|it| !it.is_empty()).take(2));
+        let words = options.flat_map(|line| line.split([' ', ',']).filter(|it| !it.is_empty()).take(2));
+        // `--flag[=<VALUE>]` also accepts `--flag`.
+        let words = words.flat_map(|word| [word, word.split_once('[').map_or(word, |(flag, _)| flag)]);
         words.filter(|word| word.starts_with('-') && word.len() > 1).chain(["exists"]).map(str::to_owned).collect()
     };
     let sections = page.split("\n## ").skip(1).filter_map(|section| section.split_once('\n'));
