@@ -11,17 +11,13 @@ use std::time::Duration;
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::time::sleep;
 
-pub use self::calls::{Caller, Kind, Sample};
+pub use self::calls::{Caller, HTTP_PORT, Kind, Sample, TCP_PORT};
 use crate::{LongFlow, Scenario};
 
 /// The service in `west` and `north`.
 pub const REMOTE: &str = "api";
 /// The service in `east`.
 pub const LOCAL: &str = "local";
-/// The port of the servers for HTTP.
-pub const HTTP_PORT: u16 = 9080;
-/// The port on which they speak first.
-pub const TCP_PORT: u16 = 9100;
 
 /// The fleet file. With `has_peers`, each workload and gateway has a twin without a sidecar, whose name begins with `e`.
 pub fn fleet(has_peers: bool) -> String {

@@ -30,9 +30,9 @@ pub use balance::address_family::{in_other_family, order_addresses};
 pub use balance::backend_address::is_in_backend_scope;
 pub use balance::cluster_reach::{ClusterReach, GatewayReport, cluster_reach};
 pub use balance::cluster_warmup::ClusterWarmup;
-pub use balance::condition::{Condition, Evidence, Fault, Obstacle, condition};
+pub use balance::condition::{Condition, Evidence, Obstacle, condition};
 pub use balance::hash::{HashMember, HashRing};
-pub use balance::health::{FlowEnd, Health};
+pub use balance::health::{Fault, FlowEnd, Health};
 pub use balance::multiplexing::{
     CandidateConnection, MultiplexingLimits, RequestTraits, SelectionStep, ShortRequestHead, is_short_request,
     select_connection, select_shared_connection, should_dial_ahead,

@@ -20,6 +20,7 @@
 
 pub mod calls;
 pub mod directory;
+mod doubts;
 pub mod error;
 pub mod hbone;
 pub mod http;
@@ -30,6 +31,7 @@ pub mod outbound;
 pub mod overload;
 pub mod policy;
 pub mod records;
+mod remote_key;
 pub mod request;
 pub mod tls;
 pub mod transport;

@@ -33,12 +33,12 @@ use tokio_util::sync::CancellationToken;
 
 use crate::calls::CallClient;
 use crate::directory::Directory;
+use crate::doubts::DoubtTable;
 use crate::http2::WatchedConnections;
 use crate::io::listen::{Lifecycle, ListenerLimits};
 use crate::per_view::PerView;
 use crate::policy::enforcer::PendingChecks;
 use crate::records::access::{Party, Record, Recorder, WorkloadMetadata};
-use crate::transport::doubts::DoubtTable;
 use crate::transport::health::HealthTable;
 use crate::transport::pool::dial::RemoteKey;
 use crate::transport::pool::direct::DirectPool;

@@ -1,6 +1,5 @@
 //! Connections between proxies and to applications: lanes, moves, the tunnel's messages, and the pools.
 
-pub(crate) mod doubts;
 pub mod health;
 pub mod lane;
 pub mod migration;

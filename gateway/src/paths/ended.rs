@@ -16,7 +16,6 @@ use tokio::sync::broadcast;
 use tokio::time::{sleep, timeout};
 
 use super::connection::Connection;
-use super::context::PathsContext;
 
 /// The mean time between two knocks. A kernel refuses one datagram a second, and the connections' probes compete for that.
 const KNOCK_INTERVAL: Duration = Duration::from_millis(200);
@@ -31,7 +30,7 @@ struct Process {
 }
 
 /// Passes the proof that one connection has found to the others to the same process.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct EndedGateways(broadcast::Sender<Process>);
 
 impl Default for EndedGateways {
@@ -41,9 +40,9 @@ impl Default for EndedGateways {
 }
 
 /// Closes a connection that has just been ejected, if proof appears before it returns.
-pub(super) async fn close_on_proof(context: Arc<PathsContext>, connection: Arc<Connection>, tcp_address: String) {
+pub(super) async fn close_on_proof(ended: EndedGateways, connection: Arc<Connection>, tcp_address: String) {
     let process = Process { address: connection.wire.remote_address(), instance: connection.report().instance };
-    let mut proofs = context.ended.0.subscribe();
+    let mut proofs = ended.0.subscribe();
     let found_by_another = async { while proofs.recv().await != Ok(process) {} };
 
     let is_proven = tokio::select! {
@@ -53,7 +52,7 @@ pub(super) async fn close_on_proof(context: Arc<PathsContext>, connection: Arc<C
     };
     if is_proven {
         // Fails if no other connection is looking.
-        let _ = context.ended.0.send(process);
+        let _ = ended.0.send(process);
         tracing::warn!(
             connection = connection.id(),
             flows = connection.streams(),

@@ -31,7 +31,7 @@ pub(super) fn observe(
         && connection.report().is_direct
     {
         let tcp_address = target.tcp_address().to_owned();
-        telemetry::spawn(close_on_proof(Arc::clone(context), Arc::clone(connection), tcp_address));
+        telemetry::spawn(close_on_proof(context.ended.clone(), Arc::clone(connection), tcp_address));
     }
     actions
 }

@@ -15,10 +15,13 @@ use tokio::io::AsyncReadExt as _;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep_until, timeout};
 
-use super::{HTTP_PORT, TCP_PORT};
 use crate::application::TEST_TIMEOUT;
 use crate::{LongFlow, NamespaceRuntime, Scenario, eventually};
 
+/// The port of the servers for HTTP.
+pub const HTTP_PORT: u16 = 9080;
+/// The port on which they speak first.
+pub const TCP_PORT: u16 = 9100;
 /// A call that takes longer has stalled. That is ten round trips.
 const STALLED: Duration = Duration::from_millis(400);
 /// How long a client waits.

@@ -18,8 +18,8 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::keep_alive::Liveness;
 use super::meter::ConnectionMeter;
+use crate::doubts::{DoubtTable, Subject};
 use crate::overload::pressure::is_memory_tight;
-use crate::transport::doubts::{DoubtTable, Subject};
 
 /// The least time between two checks of all connections.
 const ALARM_INTERVAL: Duration = Duration::from_secs(1);

@@ -8,9 +8,9 @@ use mesh::request::RouteDecision;
 
 use super::Engine;
 use super::target_key::TargetKey;
+use crate::doubts::Subject;
 use crate::error::UpstreamError;
 use crate::http2::{IsRemoved, Settings, Watchdog};
-use crate::transport::doubts::Subject;
 use crate::transport::pool::local::{self, LocalKey};
 use crate::transport::pool::peer::PeerConnection;
 

@@ -6,7 +6,7 @@ use std::fmt;
 use std::time::Instant;
 
 use super::cluster_reach::ClusterReach;
-use super::health::Health;
+use super::health::{Fault, Health};
 
 /// What new calls can expect of an upstream, from the best to the worst.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -24,21 +24,6 @@ pub enum Condition {
     Avoided(Obstacle),
     /// Outlier detection has ejected it. The obstacle applies if so many are ejected that ejections are ignored.
     Ejected(Option<Obstacle>),
-}
-
-/// How an application fails.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Fault {
-    /// Its latest attempt has failed.
-    Errors,
-    /// It has answered nothing for much longer than it usually takes.
-    Slow,
-    /// The same, with several requests. They may be long polls.
-    Hanging,
-    /// All its recent attempts have failed.
-    OnlyErrors,
-    /// It answers nothing, and requests have failed or their clients have given up.
-    LosesRequests,
 }
 
 /// Why calls avoid an upstream.
@@ -84,6 +69,13 @@ impl<'a> From<&'a Health> for Evidence<'a> {
             is_overdue: false,
             is_sticky: false,
         }
+    }
+}
+
+impl Health {
+    /// Its condition, if nothing but its attempts is known.
+    pub fn condition(&self, now: Instant) -> Condition {
+        condition(self.into(), now)
     }
 }
 

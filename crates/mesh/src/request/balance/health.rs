@@ -2,9 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use super::condition::{Condition, Fault, condition};
 use super::outlier::Outcome;
-use super::pick::Load;
 use crate::timers::{
     AFTER_ERROR, AFTER_ERRORS, BACKOFF_FIRST, BACKOFF_LONGEST, DECLINE_MEMORY, EARLY_CLOSE, FAILURE_MEMORY, SERIES_GAP,
     SILENCE_MEMORY, SILENT_MIN,
@@ -67,6 +65,21 @@ pub struct FlowEnd {
     pub opened_at: Instant,
     /// When the server's first bytes arrived, if any did.
     pub answered_at: Option<Instant>,
+}
+
+/// How an application fails.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Fault {
+    /// Its latest attempt has failed.
+    Errors,
+    /// It has answered nothing for much longer than it usually takes.
+    Slow,
+    /// The same, with several requests. They may be long polls.
+    Hanging,
+    /// All its recent attempts have failed.
+    OnlyErrors,
+    /// It answers nothing, and requests have failed or their clients have given up.
+    LosesRequests,
 }
 
 impl Health {
@@ -192,11 +205,6 @@ impl Health {
         }
     }
 
-    /// Its condition, if nothing but its attempts is known.
-    pub fn condition(&self, now: Instant) -> Condition {
-        condition(self.into(), now)
-    }
-
     /// Whether others are preferred, because it could not be reached.
     pub(super) fn is_backing_off(&self, now: Instant) -> bool {
         self.outage.is_some_and(|it| now < it.until)
@@ -249,15 +257,9 @@ impl Health {
         })
     }
 
-    /// Returns the upstream's [`Load`], with defaults for the fields that this record does not track.
-    pub fn load(&self, now: Instant) -> Load {
-        self.load_with(self.condition(now), now)
-    }
-
-    /// The same, with a verdict on more evidence.
-    pub fn load_with(&self, condition: Condition, now: Instant) -> Load {
-        let error_share = if self.is_failing(now) { self.error_share } else { 0.0 };
-        Load { active: self.active, error_share, condition, ..Load::default() }
+    /// The share of its recent attempts that have failed, while it is failing.
+    pub(super) fn error_share(&self, now: Instant) -> f32 {
+        if self.is_failing(now) { self.error_share } else { 0.0 }
     }
 
     /// See [`Self::record_refusal`].

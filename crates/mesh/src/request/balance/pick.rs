@@ -3,12 +3,13 @@
 //! group size between clusters.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use serde::Serialize;
 
 use super::condition::{Condition, Obstacle};
 use super::hash::hash_of;
+use super::health::Health;
 use super::priority::choose_level;
 use super::weights::Weights;
 use crate::model::{Balancer, LocalityPolicy, Warmup};
@@ -34,6 +35,18 @@ pub struct Load {
 
 /// Which targets are acceptable, from the best to the last resort.
 const CLASSES: [fn(&Load) -> bool; 3] = [Load::is_preferred, Load::is_untried, Load::is_open];
+
+impl Health {
+    /// Returns the upstream's [`Load`], with defaults for the fields that this record does not track.
+    pub fn load(&self, now: Instant) -> Load {
+        self.load_with(self.condition(now), now)
+    }
+
+    /// The same, with a verdict on more evidence.
+    pub fn load_with(&self, condition: Condition, now: Instant) -> Load {
+        Load { active: self.active, error_share: self.error_share(now), condition, ..Load::default() }
+    }
+}
 
 impl Load {
     /// 0 for a sound target, 1 for one that is only doubted, and higher for a worse one.

@@ -11,11 +11,11 @@ use tokio_util::sync::CancellationToken;
 
 use super::group::RemoteGroup;
 use crate::directory::Directory;
+use crate::doubts::Subject;
 use crate::error::UpstreamError;
 use crate::http2::Settings;
 use crate::io::stream::BoxFuture;
 use crate::outbound::Paths;
-use crate::transport::doubts::Subject;
 use crate::transport::pool::PodChoice;
 use crate::transport::pool::dial::{self, Lateness, RemoteKey, RemoteRequest};
 use crate::transport::pool::gateways::Gateways;

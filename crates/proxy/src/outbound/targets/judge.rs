@@ -1,15 +1,17 @@
 //! Gathers the evidence on targets for [`condition`].
 
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::Instant;
 
-use mesh::model::MTLS_PORT;
+use mesh::model::{MTLS_PORT, View};
 use mesh::request::{ClusterReach, Condition, Evidence, Health, RouteDecision, Target, condition};
 
 use super::destinations::Destination;
+use super::spillover::Verdicts;
+use crate::doubts::Subject;
 use crate::outbound::Engine;
 use crate::outbound::target_key::TargetKey;
-use crate::transport::doubts::Subject;
 
 impl Engine {
     /// What is known about an upstream, whatever the call.
@@ -35,16 +37,25 @@ pub(crate) struct Judge<'a> {
     pub(crate) destination: &'a Destination,
 }
 
-impl Judge<'_> {
-    /// The condition of a target when clusters are compared. Its pods, refusals and overdue answers do not count then.
-    pub(crate) fn of(self, target: &Target, now: Instant) -> Condition {
+impl Verdicts for Judge<'_> {
+    fn decision(&self) -> &RouteDecision {
+        self.decision
+    }
+
+    fn view(self) -> Arc<View> {
+        self.engine.view()
+    }
+
+    fn of(self, target: &Target, now: Instant) -> Condition {
         let Some(key) = TargetKey::of(self.decision, target) else { return Condition::Good };
         condition(
             Evidence { heeds_refusals: false, is_overdue: false, ..self.evidence(&key, &self.engine.health.get(&key)) },
             now,
         )
     }
+}
 
+impl Judge<'_> {
     /// The condition of a target for the load balancer, apart from that of its pods.
     pub(crate) fn target(self, key: &TargetKey, health: &Health, now: Instant) -> Condition {
         condition(self.evidence(key, health), now)

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use admin_api::proxy::Spill;
-use mesh::model::ClusterName;
+use mesh::model::{ClusterName, View};
 use mesh::request::{
     ClusterWarmup, Condition, CrossClusterRouting, Decline, DetourAccount, LocalHealth, LocalShare, RouteDecision,
     RouteOutcome, SpillBudget, SpilloverDecision, Target,
@@ -13,7 +13,6 @@ use mesh::request::{
 use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
-use super::judge::Judge;
 use crate::http::decline::DeclineTokens;
 
 /// How long the health of the local endpoints is cached.
@@ -22,6 +21,16 @@ const HEALTH_TTL: Duration = Duration::from_millis(50);
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
 /// After this time without a spilled request, `explain` no longer reports any.
 const SPILL_GAP: Duration = Duration::from_secs(30);
+
+/// What spillover needs to know about the targets of one decision.
+pub(crate) trait Verdicts: Copy {
+    fn decision(&self) -> &RouteDecision;
+
+    fn view(self) -> Arc<View>;
+
+    /// The condition of a target when clusters are compared. Its pods, refusals and overdue answers do not count then.
+    fn of(self, target: &Target, now: std::time::Instant) -> Condition;
+}
 
 /// The spillover state of one destination.
 #[derive(Debug, Default)]
@@ -80,8 +89,8 @@ impl Spillover {
 
     /// The health of the local cluster's part of a decision, and its share of the requests; `None` when nothing is divided by
     /// health.
-    pub(crate) fn local_health(&self, judge: Judge<'_>) -> Option<(LocalHealth, f64)> {
-        let decision = judge.decision;
+    pub(crate) fn local_health(&self, judge: impl Verdicts) -> Option<(LocalHealth, f64)> {
+        let decision = judge.decision();
         let (Some(CrossClusterRouting { rules, local: Some(part), .. }), RouteOutcome::Forward { tiers }) =
             (&decision.cross_cluster, &decision.outcome)
         else {
@@ -104,8 +113,8 @@ impl Spillover {
     }
 
     /// Decides which clusters a new request or connection prefers.
-    pub(crate) fn cluster_order(&self, judge: Judge<'_>) -> ClusterOrder {
-        let decision = judge.decision;
+    pub(crate) fn cluster_order(&self, judge: impl Verdicts) -> ClusterOrder {
+        let decision = judge.decision();
         let mut order = ClusterOrder::default();
         let Some(CrossClusterRouting { rules, local, .. }) = &decision.cross_cluster else { return order };
         // Requests with the same affinity stay together.
@@ -125,7 +134,7 @@ impl Spillover {
                 // The local warm-up begins after `returnAfter`.
                 let is_back = local_health.is_none_or(|(_, share)| share > 0.0);
                 let is_healthy = |it: &Target| (is_back || it.cluster().is_some()) && judge.of(it, now).is_reachable();
-                warmup.observe(&judge.engine.view(), decision, &is_healthy, now);
+                warmup.observe(&judge.view(), decision, &is_healthy, now);
             }
             order.returning = warmup.returning(decision, entropy, now);
         }
@@ -167,8 +176,8 @@ impl Spillover {
     }
 
     /// Whether this request probes the local endpoints.
-    fn probes_local(&self, judge: Judge<'_>, tiers: usize) -> bool {
-        let RouteOutcome::Forward { tiers: all } = &judge.decision.outcome else { return false };
+    fn probes_local(&self, judge: impl Verdicts, tiers: usize) -> bool {
+        let RouteOutcome::Forward { tiers: all } = &judge.decision().outcome else { return false };
         let mut local = self.local.lock();
         let now = Instant::now();
         let is_due = local.last_probe.is_none_or(|tried| now.duration_since(tried) >= PROBE_INTERVAL);

@@ -15,7 +15,6 @@ use mesh::transport::{Framing, LaneSwitch, StallTimeouts};
 use tokio::time::timeout_at;
 use tokio_util::sync::CancellationToken;
 
-pub use super::flow_header::RemoteKey;
 use super::flow_header::{accepted, connect_headers, refusal, tunnel_header};
 use super::gateways::Gateways;
 use super::local::wait_for_identity;
@@ -23,11 +22,12 @@ use super::mover::{Mover, PathDownToken};
 use super::peer::PeerConnection;
 use super::routes::Route;
 use super::tunnel_lease::TunnelHold;
+use crate::doubts::Subject;
 use crate::error::UpstreamError;
 use crate::http::body::chain;
 use crate::http2::Settings;
 use crate::records::access::{GatewayPath, MoveCount};
-use crate::transport::doubts::Subject;
+pub use crate::remote_key::RemoteKey;
 use crate::transport::lane::Laned;
 use crate::transport::migration::{Movable, MoveKey};
 use crate::transport::renewal;
@@ -289,7 +289,7 @@ async fn open_through(
     connection.own_address = own_address;
     connection.endpoint = accepted.endpoint;
     connection.hold = Some(Arc::new(hold));
-    connection.route = Some(Box::new(route));
+    connection.has_better_route = Some(Box::new(move |client| route.has_better(client)));
     connection.path_down = lost;
     connection.datagrams = datagrams.map(|channel| Box::new(Some(channel).into()));
     Ok(connection.authenticated(credentials.clone(), peer))

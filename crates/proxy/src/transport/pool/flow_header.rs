@@ -1,46 +1,15 @@
 //! What a proxy asks a local gateway for, and what the gateway answers.
 
-use std::sync::Arc;
-
 use api::tunnel::{Accepted, GroupSelector, Header, Mode, Reply, reply};
 use http::{HeaderMap, HeaderName, HeaderValue};
 use identity::Credentials;
-use mesh::model::{ClusterName, Denial, GroupKey, ServiceName};
+use mesh::model::Denial;
 
 use crate::error::UpstreamError;
 use crate::hbone::ResponseError;
 use crate::http::body::chain;
+use crate::remote_key::RemoteKey;
 use crate::transport::tunnel::{reply_of, to_header_value};
-
-/// A group of servers in another cluster.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct RemoteKey {
-    /// The cluster that receives the request.
-    pub cluster: ClusterName,
-    /// The exported service that is called.
-    pub service: ServiceName,
-    /// The service port.
-    pub port: u16,
-    /// Whether it is a UDP port.
-    pub udp: bool,
-    /// The group of endpoints in that cluster.
-    pub group: Arc<GroupKey>,
-    /// Only this pod of it.
-    pub pod: Option<String>,
-    /// Its servers have no sidecars: a gateway there serves on their behalf.
-    pub unmeshed: bool,
-}
-
-impl RemoteKey {
-    /// The key of one pod of the group.
-    pub(crate) fn of_pod(&self, name: &str) -> Self {
-        Self { pod: Some(name.to_owned()), ..self.clone() }
-    }
-
-    pub(super) fn authority(&self) -> String {
-        format!("{}:{}", self.service.clusterset_host(), self.port)
-    }
-}
 
 /// What a gateway reports about a flow that it forwards.
 pub(super) fn accepted(headers: &HeaderMap) -> Accepted {

@@ -13,12 +13,13 @@ use tokio::io::AsyncWriteExt;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use super::flow_header::{RemoteKey, accepted, connect_headers, refusal, tunnel_header};
+use super::flow_header::{accepted, connect_headers, refusal, tunnel_header};
 use super::gateways::{Gateways, Tunnel};
 use super::tunnel_lease::{TunnelHold, TunnelLease};
 use crate::error::UpstreamError;
 use crate::hbone::H2Io;
 use crate::records::access::MoveCount;
+use crate::remote_key::RemoteKey;
 use crate::transport::lane::Laned;
 use crate::transport::migration::{ENTER, MoveHandle, MoveKey, Verdict};
 

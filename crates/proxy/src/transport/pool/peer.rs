@@ -14,7 +14,6 @@ use tokio_util::sync::CancellationToken;
 
 use super::Pooled;
 use super::expiry::end_with_identity;
-use super::routes::Route;
 use super::tunnel_lease::TunnelHold;
 use crate::error::UpstreamError;
 use crate::http::body::{Body, chain};
@@ -50,8 +49,8 @@ pub struct PeerConnection {
     round_trip: Duration,
     /// The underlying flow, through a local gateway.
     pub(super) hold: Option<Arc<TunnelHold>>,
-    /// The hops of that flow.
-    pub(super) route: Option<Box<Route>>,
+    /// Judges the hops of that flow.
+    pub(super) has_better_route: Option<HasBetterRoute>,
     /// Cancelled when the path between the gateways goes down, and for a UDP port also when the connection stalls.
     pub(crate) path_down: Arc<CancellationToken>,
     /// Cancelled with `path_down`, and when a proxy is silent.
@@ -60,6 +59,9 @@ pub struct PeerConnection {
     pub(crate) datagrams: Option<Box<tokio::sync::Mutex<Option<DatagramChannel>>>>,
 }
 
+/// Whether a connection is in doubt, and a new one could take a sound route.
+type HasBetterRoute = Box<dyn Fn(&H2Client) -> bool + Send + Sync>;
+
 impl Pooled for PeerConnection {
     fn is_usable(&self) -> bool {
         // A gateway that drains finishes its flows, but they have to end soon.
@@ -67,7 +69,7 @@ impl Pooled for PeerConnection {
     }
 
     fn is_set_aside(&self) -> bool {
-        self.route.as_ref().is_some_and(|route| route.has_better(&self.client))
+        self.has_better_route.as_ref().is_some_and(|has_better| has_better(&self.client))
     }
 
     fn has_room(&self, leased: usize) -> bool {
@@ -110,7 +112,7 @@ impl PeerConnection {
             accepted_flow_at: Mutex::default(),
             round_trip: settings.round_trip,
             hold: None,
-            route: None,
+            has_better_route: None,
             path_down: Arc::default(),
             lost: CancellationToken::new(),
             datagrams: None,

@@ -12,7 +12,7 @@ use mesh::request::GatewayReport;
 use mesh::transport::{BestPath, Grade};
 use parking_lot::{Mutex, MutexGuard};
 
-use crate::transport::doubts::{Doubt, DoubtTable, Subject};
+use crate::doubts::{Doubt, DoubtTable, Subject};
 
 /// The paths that take new flows, of all gateways and by cluster; clones share them.
 #[derive(Clone, Default)]

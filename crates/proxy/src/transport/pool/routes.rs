@@ -9,8 +9,8 @@ use mesh::request::{ClusterReach, GatewayReport, cluster_reach};
 use mesh::transport::{BestPath, GatewayRank};
 
 use super::gateways::Gateways;
+use crate::doubts::Subject;
 use crate::http2::H2Client;
-use crate::transport::doubts::Subject;
 
 /// The hops of an inner connection.
 pub(super) struct Route {

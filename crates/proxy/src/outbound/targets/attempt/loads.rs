@@ -10,6 +10,7 @@ use crate::outbound::remote::dialer::RemoteServers;
 use crate::outbound::remote::group::{Pod, RemoteGroup};
 use crate::outbound::target_key::TargetKey;
 use crate::outbound::targets::judge::Judge;
+use crate::outbound::targets::spillover::Verdicts as _;
 use crate::transport::pool::PodChoice;
 
 impl Attempts<'_> {

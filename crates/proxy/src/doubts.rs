@@ -16,7 +16,7 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep};
 
-use super::pool::dial::RemoteKey;
+use crate::remote_key::RemoteKey;
 
 /// What can be in doubt.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
