@@ -10,7 +10,7 @@ pub const OVERDUE_MIN: Duration = Duration::from_millis(100);
 pub const OVERDUE_SLACK: Duration = Duration::from_millis(40);
 /// New calls avoid a silent hop after this time or four round trips, whichever is longer.
 pub const DOUBT_WITHIN: Duration = Duration::from_millis(500);
-/// How long a slow dial makes a proxy more patient, unless a fast one follows.
+/// How long slow dials make a proxy more patient, unless a fast one follows.
 pub const DELAY_MEMORY: Duration = Duration::from_secs(2);
 /// How often a tunnel that owes no answer is looked at, for its metrics and its routine probes.
 pub const HOUSEKEEPING: Duration = Duration::from_secs(1);

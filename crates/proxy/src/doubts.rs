@@ -93,8 +93,9 @@ impl DoubtTable {
             }
         };
 
-        if dialled.is_ok() {
-            *self.0.dial_delay.lock() = DialDelay::new(began.elapsed(), round_trip, Instant::now().into_std());
+        // The dial of a group includes the wait for a silent pod. Its handshakes count instead.
+        if dialled.is_ok() && !matches!(subject, Subject::Remote(_)) {
+            self.record_dial(began, round_trip);
         }
         match &dialled {
             // An older dial may wait for its next SYN for seconds yet.
@@ -112,6 +113,11 @@ impl DoubtTable {
         while began.elapsed() < usual + self.patience() {
             sleep(OVERDUE_MIN / 2).await;
         }
+    }
+
+    /// A dial or a handshake with one peer has succeeded.
+    pub(crate) fn record_dial(&self, began: Instant, round_trip: Duration) {
+        self.0.dial_delay.lock().record(began.elapsed(), round_trip, Instant::now().into_std());
     }
 
     /// How much longer than usual an answer may take, because dials are slow at the moment.
@@ -182,10 +188,10 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_dial_is_doubted_only_if_it_is_much_slower_than_the_last() {
+    async fn a_dial_is_doubted_only_if_it_is_much_slower_than_the_last_two() {
         let table = DoubtTable::default();
         let mut doubted = Vec::new();
-        for millis in [500, 900, 1_500, 1, 500] {
+        for millis in [500, 500, 900, 1_100, 1, 500] {
             let dial = async {
                 sleep(Duration::from_millis(millis)).await;
                 doubted.push(!table.is_empty());
@@ -193,7 +199,7 @@ mod tests {
             };
             table.watch_dial(subject(), Duration::ZERO, dial, |()| {}).await.unwrap();
         }
-        assert_eq!(doubted, [true, false, false, false, true]);
+        assert_eq!(doubted, [true, true, false, false, false, true]);
     }
 
     #[tokio::test(start_paused = true)]

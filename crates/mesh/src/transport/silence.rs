@@ -10,24 +10,26 @@ pub fn overdue_after(round_trip: Duration) -> Duration {
     OVERDUE_MIN.max(round_trip + OVERDUE_SLACK)
 }
 
-/// What a proxy's last successful dial took beyond its two round trips.
+/// What a proxy's last two successful dials took beyond their two round trips.
 ///
 /// On a starved machine every dial is slow. Each doubt would then add a handshake, and make the others slower still.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct DialDelay {
-    delay: Duration,
+    last: Duration,
+    before_last: Duration,
     measured_at: Option<Instant>,
 }
 
 impl DialDelay {
     /// A dial has succeeded.
-    pub fn new(took: Duration, round_trip: Duration, now: Instant) -> Self {
-        Self { delay: took.saturating_sub(round_trip * 2), measured_at: Some(now) }
+    pub fn record(&mut self, took: Duration, round_trip: Duration, now: Instant) {
+        *self = Self { last: took.saturating_sub(round_trip * 2), before_last: self.last, measured_at: Some(now) };
     }
 
-    /// How much longer the proxy waits before it doubts anything.
+    /// How much longer the proxy waits before it doubts anything. One slow dial may just have lost a packet.
     pub fn patience(self, now: Instant) -> Duration {
-        if self.measured_at.is_some_and(|at| now < at + DELAY_MEMORY) { self.delay * 2 } else { Duration::ZERO }
+        let is_recent = self.measured_at.is_some_and(|at| now < at + DELAY_MEMORY);
+        if is_recent { self.last.min(self.before_last) * 2 } else { Duration::ZERO }
     }
 }
 

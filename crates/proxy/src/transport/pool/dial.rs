@@ -296,14 +296,16 @@ async fn open_through(
 }
 
 /// Waits for the handshake of a pod that its gateway has reached, and reports when it is late.
-async fn watch_handshake<F: Future + Unpin>(
+async fn watch_handshake<T, E>(
     gateways: &Gateways,
     request: &RemoteRequest<'_>,
     accepted: &Accepted,
-    mut handshake: F,
-) -> F::Output {
+    handshake: impl Future<Output = Result<T, E>>,
+) -> Result<T, E> {
     let round_trip = Duration::from_micros(accepted.round_trip_us.into());
     let began = tokio::time::Instant::now();
+    let mut handshake =
+        std::pin::pin!(async { handshake.await.inspect(|_| gateways.doubts.record_dial(began, round_trip)) });
     tokio::select! {
         biased;
         tls = &mut handshake => return tls,
