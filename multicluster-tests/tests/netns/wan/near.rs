@@ -39,7 +39,9 @@ async fn until_near(scenario: &Scenario, is_near: bool) {
         let rows = paths(scenario).await;
         let connections = rows.iter().flat_map(|row| row["connections"].as_array().unwrap());
         let usable: Vec<_> = connections.filter(|it| it["usable"] == true).collect();
-        let is_settled = usable.len() == 3 && usable.iter().all(|it| it["near"] == true) == is_near;
+        // TCP can connect first to a gateway that is starting, and flows would stay on it.
+        let uses_quic = usable.iter().all(|it| it["transport"] == "quic");
+        let is_settled = uses_quic && usable.len() == 3 && usable.iter().all(|it| it["near"] == true) == is_near;
         if is_settled { Ok(()) } else { Err(format!("{rows:?}")) }
     })
     .await;
