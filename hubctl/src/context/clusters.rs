@@ -10,7 +10,7 @@ use super::Context;
 use crate::access::ClusterUse;
 use crate::installation::fleet::{self, Fleet};
 use crate::installation::{Installation, NamedContext, Reading};
-use crate::selection::{Clusters, Identity};
+use crate::selection::Clusters;
 
 /// How long an API server has for its first response, if the cluster only adds to what the hub says. That is enough for
 /// TCP, TLS and a request at a round trip of 600 ms.
@@ -61,10 +61,12 @@ impl Context {
     }
 
     /// The clusters of the fleet that a `fleet` command acts on. Such a command selects no mesh.
+    #[cfg(fleets)]
     pub(crate) async fn clusters_of(fleet: &::fleet::Fleet) -> Result<Installation> {
         let clusters = Clusters::Fleet(fleet.layout.root().to_owned());
         let reading = Reading { patience: PATIENCE, namespace: None };
-        Box::pin(Installation::read(&clusters, &Identity::default(), reading)).await?.unless_all_unreadable()
+        let identity = crate::selection::Identity::default();
+        Box::pin(Installation::read(&clusters, &identity, reading)).await?.unless_all_unreadable()
     }
 
     async fn read(&self, reading: Reading<'_>) -> Result<Installation> {
