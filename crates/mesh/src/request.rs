@@ -33,10 +33,6 @@ pub use balance::cluster_warmup::ClusterWarmup;
 pub use balance::condition::{Condition, Evidence, Obstacle, condition};
 pub use balance::hash::{HashMember, HashRing};
 pub use balance::health::{Fault, FlowEnd, Health};
-pub use balance::multiplexing::{
-    CandidateConnection, MultiplexingLimits, RequestTraits, SelectionStep, ShortRequestHead, is_short_request,
-    select_connection, select_shared_connection, should_dial_ahead,
-};
 pub use balance::outlier::{Detector, EJECTION_MAX, Outcome, Outliers};
 pub use balance::pick::{HashRingLookup, Load, Pick, TieBreak, has_better_target, hash_ring, pick, pick_pod};
 pub use balance::pod_group::{PODS_MAX, PODS_TRIED_MAX, ShunnedPods, best_pod};
@@ -63,6 +59,7 @@ pub use http::response_policy::{
     CachedTags, accepted_encoding, edit_response, edit_response_headers, is_never_compressed, mark_compressed,
     remove_digests,
 };
+pub use http::short_request::{ShortRequestHead, is_short_request};
 pub use http::strftime::{rfc3339, rfc3339_ascii};
 pub use overload::fair_share::{
     FlowMemory, Holdings, MemoryLevel, RankedFlow, ShareVerdict, Source, fair_share, flows_to_shed, is_plentiful,
@@ -83,7 +80,7 @@ pub use route::{
     RequestEdits, ResumedSession, RouteDecision, RouteOutcome, RouteRequest, ServiceScope, SetCookie, Target, Tier,
     Visitors, WhyVisitorsStay, abandoned_session, apply_cors, apply_headers, cors, dependence, gateway_obstacles,
     has_address, header_operations, inspection, is_number_of, must_reroute, retarget, rewrite, route, route_call,
-    route_check, route_to, session_after, session_cookie,
+    route_check, route_to, session_after, session_cookie, traffic_policy,
 };
 pub use spillover::account::DetourAccount;
 pub use spillover::detour::{Detour, DetourFacts, SpillBudget};

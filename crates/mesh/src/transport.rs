@@ -8,6 +8,7 @@ mod cleanness;
 mod connection;
 mod flow;
 mod inner_connection;
+mod inner_lifetime;
 mod lane_switch;
 mod link;
 mod loss;
@@ -19,6 +20,7 @@ mod path_health;
 mod reachability;
 mod reverse;
 mod rivals;
+mod selection;
 mod sharing;
 mod silence;
 mod stalled;
@@ -31,11 +33,12 @@ pub use admit::{
 pub use batching::{Batching, MinRttFilter};
 pub use choice::{Transport, TransportChoice, TransportObservation};
 pub use connection::{
-    ConnectionLoad, STREAMS_PER_CONNECTION, flows_per_connection, max_queued_datagram_bytes, open_timeout,
-    pick_connection, stream_limit, window_share,
+    ConnectionLoad, STREAMS_PER_CONNECTION, max_queued_datagram_bytes, open_timeout, pick_connection, stream_limit,
+    window_share,
 };
 pub use flow::{BULK_BYTES, ClassHints, DecayingByteCount, FlowClass};
 pub use inner_connection::{Backlog, BestPath, GatewayRank, StallTimeouts, Uploads};
+pub use inner_lifetime::{INNER_LIFETIME, NewInnerConnection, inner_lifetime_limit};
 pub use lane_switch::{Carrier, LaneSwitch, LaneSwitchError, NextRead, SwitchOffset, Trailer};
 pub use link::{Grade, Link, LinkSample};
 pub use loss::HeavyLoss;
@@ -47,7 +50,8 @@ pub use path_health::{Observation, PathAction, PathHealth, ProbeReason};
 pub use reachability::{Reachability, RemotePods};
 pub use reverse::{accepts_relayed, may_relay, needs_reverse_connections};
 pub use rivals::{Greeting, Rivals};
-pub use sharing::{INNER_LIFETIME, NewInnerConnection, Turnover, are_flows_brief, inner_lifetime_limit};
+pub use selection::{Candidate, PodFit, PoolState, Selection, Waiter, select, should_dial_ahead};
+pub use sharing::{Demand, PodRule, REMOTE_STREAMS_MAX, RemoteCall, Sharing, Traffic, sharing};
 pub use silence::{DialDelay, Silence, overdue_after};
 pub use stalled::{STALL_MIN, STALL_URGENT, StalledFlow, stalled_to_reset};
 pub use takeover::{Callers, TAKEOVER_WAIT_MAX, awaited_callers};

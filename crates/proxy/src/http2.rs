@@ -22,7 +22,7 @@ pub(crate) use meter::{ConnectionMeter, StreamMeter};
 pub(crate) use queued_frames::QueuedFrames;
 pub(crate) use receiver::Receiver;
 pub(crate) use server::{Server, ServerState, shed_reason};
-pub(crate) use settings::{CONNECTION_WINDOW, STREAM_WINDOW};
+pub(crate) use settings::STREAM_WINDOW;
 pub use settings::{PeerKind, Settings, WAN_FRAME, WAN_STREAM_WINDOW};
 pub(crate) use stream_counter::{StreamCounter, StreamGuard};
 pub use watchdog::Watchdog;

@@ -21,6 +21,7 @@ mod sessions;
 mod target_key;
 mod targets;
 
+use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
@@ -40,13 +41,13 @@ use crate::per_view::PerView;
 use crate::policy::enforcer::PendingChecks;
 use crate::records::access::{Party, Record, Recorder, WorkloadMetadata};
 use crate::transport::health::HealthTable;
+use crate::transport::pool::Pool;
 use crate::transport::pool::dial::RemoteKey;
 use crate::transport::pool::direct::DirectPool;
 use crate::transport::pool::gateways::Gateways;
 use crate::transport::pool::local::LocalKey;
 use crate::transport::pool::origin::OriginConnector;
 use crate::transport::pool::peer::PeerConnection;
-use crate::transport::pool::{Policy, Pool};
 use crate::transport::resolve::Resolve;
 
 pub use context::{ExplainRequest, OriginalDestination, PolicyVerdict, RequestContext, gateway_source};
@@ -96,6 +97,8 @@ pub(crate) struct Engine {
     /// Opaque flows to sidecars in other clusters.
     remote_flows: RemoteFlows,
     remote_dialer: RemoteDialer,
+    /// The revision of the view whose policies both of those pools have.
+    revision_of_pools: AtomicU64,
     /// Opaque flows to sidecars in the local cluster.
     opaque: Pool<LocalKey, PeerConnection>,
     /// Servers without a sidecar.
@@ -136,7 +139,7 @@ async fn sweep_pools(engine: Weak<Engine>, watched: Arc<WatchedConnections>, end
             tokio::time::sleep(RETIRED_SWEEP).await;
             let Some(engine) = engine.upgrade() else { return };
             engine.remote.sweep();
-            engine.remote_flows.shared.sweep();
+            engine.remote_flows.pool.sweep();
         }
     };
     tokio::select! {
@@ -151,10 +154,10 @@ impl Outbound {
     pub fn start(config: OutboundConfig) -> Self {
         let paths = Paths::default();
         let health = HealthTable::default();
-        let remote = Arc::new(Pool::new(Policy::REMOTE));
+        let remote = Arc::new(Pool::for_all_workers());
         let directory = config.directory.clone();
         let remote_flows = RemoteFlows::new();
-        let pools = [&remote, &remote_flows.shared].map(Arc::downgrade);
+        let pools = [&remote, &remote_flows.pool].map(Arc::downgrade);
         let on_path_event = on_path_event(paths.clone(), health.clone(), pools);
         let view = Arc::new(move || directory.view());
         let remotes = RemoteDialer {
@@ -170,11 +173,12 @@ impl Outbound {
         let engine = Arc::new(Engine {
             limits: ListenerLimits::for_own_workload(),
             health,
-            local: Pool::new(Policy::SHARED),
+            local: Pool::per_worker(),
             remote,
             remote_flows,
             remote_dialer: remotes,
-            opaque: Pool::new(Policy::SHARED),
+            revision_of_pools: AtomicU64::new(0),
+            opaque: Pool::per_worker(),
             direct: DirectPool::new(OriginConnector::new(config.dialer)),
             destinations: Destinations::default(),
             dns_cache: DnsCache::default(),
@@ -228,9 +232,10 @@ impl Engine {
     }
 
     fn sweep(&self) {
+        self.revise_remote_pools();
         self.local.sweep();
         self.remote.sweep();
-        self.remote_flows.shared.sweep();
+        self.remote_flows.pool.sweep();
         self.opaque.sweep();
         self.remote_dialer.gateways.sweep();
         self.direct.sweep(&self.view());

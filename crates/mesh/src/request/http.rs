@@ -10,4 +10,5 @@ pub(super) mod mirror;
 pub(super) mod path;
 pub(super) mod raw_target;
 pub(super) mod response_policy;
+pub(super) mod short_request;
 pub(super) mod strftime;

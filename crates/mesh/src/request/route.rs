@@ -63,7 +63,7 @@ pub use evacuation::{Dependence, dependence, gateway_obstacles};
 pub use global_source::is_number_of;
 pub use index::has_address;
 pub use inspection::{Inspection, inspection};
-pub use newer_view::{must_reroute, retarget};
+pub use newer_view::{must_reroute, retarget, traffic_policy};
 pub use request::{EntryPoint, RouteRequest};
 pub use request_overrides::{ENVOY_HEADER_PREFIX, REQUEST_OVERRIDE_HEADERS};
 pub use serving::{GatewayBackends, Visitors, WhyVisitorsStay};

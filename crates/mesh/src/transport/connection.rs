@@ -125,14 +125,6 @@ fn count(count: usize) -> f64 {
     f64::from(u32::try_from(count).unwrap_or(u32::MAX))
 }
 
-/// How many flows share an inner connection while a proxy has `open` flows to one group of servers, the new one included.
-///
-/// Below 128 flows, each has its own. The number then grows with the flows, so that they still spread over at least 64
-/// connections, and so over the pods.
-pub fn flows_per_connection(open: usize) -> usize {
-    (open / 64).clamp(1, 128)
-}
-
 /// The receive window of one of `connections` connections, in bytes, so that all together stay near `budget`: never
 /// more than `most`, and never less than `stream`, the window of one of its streams.
 pub fn window_share(budget: u64, connections: usize, stream: u64, most: u64) -> u64 {
@@ -231,11 +223,6 @@ mod tests {
         for (text, class, expected) in cases {
             assert_eq!(pick_connection(&parse(text), *class, 0.0), *expected, "{class:?} on {text}");
         }
-    }
-
-    #[test]
-    fn only_many_flows_share_inner_connections() {
-        assert_eq!([1, 127, 128, 1000, 50_000].map(flows_per_connection), [1, 1, 2, 15, 128]);
     }
 
     #[test]

@@ -1,82 +1,241 @@
-//! When requests and flows to another cluster may share an inner connection, and for how long a connection gets
-//! requests (ADR 27).
+//! `sharing()`: the one rule for how calls share the connections of a pool (ADR 27).
+//!
+//! **Guarantee:** calls to one pod share a connection unless its link loses packets, or is long and has lately carried bulk
+//! data for their destination. A call that begins then gets a connection to itself, as long as there are few such calls.
 
 use std::time::Duration;
 
-/// A connection between gateways with more streams than this is crowded, so idle inner connections must not stay on it.
-const CROWDED_STREAMS: usize = 512;
-/// For how long an inner connection gets new requests if it is busy, or its path has no room for idle ones.
-pub const INNER_LIFETIME: Duration = Duration::from_secs(30);
+use super::link::Grade;
+use crate::model::ConnectionPool;
+use crate::request::PODS_MAX;
 
-/// The number of flows that must end per second for flows to count as brief. From this rate on their CPU cost matters,
-/// and so many flows cannot be long-lived.
-const BRIEF_FLOWS_PER_SECOND: f64 = 32.0;
+/// The calls on a shared connection before another is dialled.
+const SHARED_STREAMS: usize = 100;
+/// The most requests on a connection to another cluster. Their windows must fit into that of the connection.
+pub const REMOTE_STREAMS_MAX: usize = 256;
+/// The short requests that share a connection rather than wait for one. They are few, because a lost packet delays all.
+const SHORT_STREAMS: usize = 11;
+/// How long a call waits for the dials of others, beyond two round trips. Their packets may be dropped silently.
+const DIAL_WAIT: Duration = Duration::from_millis(250);
+/// A connection for fewer requests is not worth dialling ahead.
+const DIALLED_AHEAD_CALLS_MIN: u32 = 10;
 
-/// What one inner connection has carried.
-#[derive(Debug, Clone, Copy)]
-pub struct Turnover {
-    /// The number of flows that have ended on the connection.
-    pub ended: usize,
-    /// For how long the connection has been open.
-    pub age: Duration,
+/// What a connection is needed for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Demand {
+    /// Anything in the local cluster, or to a server without a sidecar.
+    Local,
+    /// A call to another cluster.
+    Remote(RemoteCall),
 }
 
-/// Whether the flows to a destination come and go so quickly that they may share connections on a clean path.
-///
-/// A flow cannot leave its connection, so a long-lived flow, as in a database's pool, must not wait there behind
-/// another flow's bulk data.
-pub fn are_flows_brief(connections: impl IntoIterator<Item = Turnover>) -> bool {
-    let per_second = |it: Turnover| it.ended as f64 / it.age.as_secs_f64().max(1.0);
-    connections.into_iter().map(per_second).sum::<f64>() >= BRIEF_FLOWS_PER_SECOND
+/// A call to a group of pods in another cluster.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct RemoteCall {
+    /// The kind of call.
+    pub traffic: Traffic,
+    /// The grade of the worst link to the cluster.
+    pub grade: Grade,
+    /// The round trip to the cluster; zero if it is unknown.
+    pub round_trip: Duration,
+    /// The number of pods in the group.
+    pub pods: usize,
 }
 
-/// What the source gateway knows about a new inner connection.
-#[derive(Debug, Clone, Copy, Default)]
-pub struct NewInnerConnection {
-    /// The number of streams on the connection between the gateways that carries the inner connection.
+/// The kinds of calls. A request leaves its connection soon, and a flow may stay for days.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Traffic {
+    /// An HTTP request that is [likely short](crate::request::is_short_request).
+    ShortRequest,
+    /// Any other HTTP request.
+    Request,
+    /// A TCP connection or a WebSocket.
+    Tcp {
+        /// The proxy's flows to the group, this one included.
+        open: usize,
+    },
+    /// A UDP flow.
+    Udp {
+        /// The proxy's flows to the group, this one included.
+        open: usize,
+    },
+}
+
+/// How much the pod that the load balancer has chosen matters.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum PodRule {
+    /// The pool chooses no pod. If there are several, their gateway picks one for each connection.
+    Any,
+    /// The call takes a connection to another pod rather than wait.
+    Preferred,
+    /// The call waits for a connection to its pod, because it will stay there.
+    Required,
+}
+
+/// How one call may use the connections of its destination.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Sharing {
+    /// A connection with fewer calls is open to this one.
     pub streams: usize,
-    /// Whether one of the two clusters is outbound-only.
-    pub involves_site: bool,
-    /// Whether the server is an unmeshed pod. The inner connection then ends at the other gateway, which looks up the
-    /// pod's port only once.
-    pub is_unmeshed: bool,
+    /// The same if no connection is open by `streams`.
+    pub streams_if_none_is_open: usize,
+    /// The same if no more connections may be dialled.
+    pub streams_max: usize,
+    /// The most connections, unless all have `streams_max` calls.
+    pub connections_max: usize,
+    /// The most dials at once. Calls that have waited too long may begin as many again.
+    pub dials_max: usize,
+    /// The most calls in the life of a connection.
+    pub calls_max: Option<u32>,
+    /// Whether the next connection is dialled before a call needs it.
+    pub dials_ahead: bool,
+    /// Whether a connection that carries bulk data is closed to further calls.
+    pub avoids_bulk: bool,
+    /// Whether the call waits for its pod.
+    pub pod: PodRule,
+    /// After this time, the call stops waiting for the dials of others.
+    pub patience: Duration,
 }
 
-/// Returns for how long a new inner connection may get requests, or `None` if no limit is needed.
+/// Decides how a call shares connections. `expects_bulk` tells whether its destination has lately carried bulk data.
+pub fn sharing(demand: Demand, expects_bulk: impl FnOnce() -> bool) -> Sharing {
+    let Demand::Remote(RemoteCall { traffic, grade, round_trip, pods }) = demand else { return Sharing::LOCAL };
+    let is_shared = grade == Grade::Near || (grade == Grade::Clean && !expects_bulk());
+    let remote = Sharing { avoids_bulk: true, patience: DIAL_WAIT + 2 * round_trip, ..Sharing::LOCAL };
+
+    let of_request = |short_streams| Sharing {
+        streams: if is_shared { SHARED_STREAMS } else { 1 },
+        streams_if_none_is_open: short_streams,
+        streams_max: REMOTE_STREAMS_MAX,
+        connections_max: 64,
+        // A backlog must not turn into handshakes, which would make an overloaded sidecar slower still.
+        dials_max: 4,
+        dials_ahead: true,
+        pod: PodRule::Preferred,
+        ..remote
+    };
+    let of_flow = |streams, pod| Sharing {
+        streams,
+        streams_max: streams,
+        connections_max: usize::MAX,
+        dials_max: if streams == 1 { usize::MAX } else { PODS_MAX },
+        pod,
+        ..remote
+    };
+
+    match traffic {
+        Traffic::ShortRequest => of_request(SHORT_STREAMS),
+        Traffic::Request => of_request(1),
+        Traffic::Tcp { .. } if pods <= PODS_MAX && is_shared => {
+            Sharing { dials_ahead: true, ..of_flow(SHARED_STREAMS, PodRule::Required) }
+        }
+        Traffic::Tcp { open } if pods <= PODS_MAX => of_flow(unshared_flows(open), PodRule::Required),
+        // A pool would not reach all pods of a large group, and only a connection's first UDP flow gets QUIC datagrams.
+        Traffic::Tcp { open } | Traffic::Udp { open } => {
+            let streams = unshared_flows(open);
+            Sharing { calls_max: (streams == 1).then_some(1), ..of_flow(streams, PodRule::Any) }
+        }
+    }
+}
+
+/// How many of `open` flows are on one connection although they should not share.
 ///
-/// An idle inner connection saves its next request a round trip. It also takes a stream and is pinged, which a site
-/// that pays for its traffic would notice.
-pub fn inner_lifetime_limit(connection: NewInnerConnection) -> Option<Duration> {
-    let NewInnerConnection { streams, involves_site, is_unmeshed } = connection;
-    (involves_site || is_unmeshed || streams > CROWDED_STREAMS).then_some(INNER_LIFETIME)
+/// Each connection takes a stream of the link and ten times the memory of a flow (ADR 26). From 128 flows on, they
+/// therefore spread over 64 connections, until each of those has 128.
+fn unshared_flows(open: usize) -> usize {
+    (open / 64).clamp(1, 128)
+}
+
+impl Sharing {
+    const LOCAL: Self = Self {
+        streams: SHARED_STREAMS,
+        streams_if_none_is_open: 1,
+        streams_max: usize::MAX,
+        connections_max: 4,
+        dials_max: 1,
+        calls_max: None,
+        dials_ahead: false,
+        avoids_bulk: false,
+        pod: PodRule::Any,
+        patience: DIAL_WAIT,
+    };
+
+    /// Applies a destination's `maxConcurrentStreams` and `maxRequestsPerConnection`.
+    #[must_use]
+    pub fn within(mut self, limits: &ConnectionPool) -> Self {
+        if let Some(most) = limits.max_requests_per_connection {
+            self.calls_max = Some(most);
+            self.connections_max = self.connections_max.max(64);
+            if most < DIALLED_AHEAD_CALLS_MIN {
+                self.dials_ahead = false;
+                self.pod = PodRule::Any;
+            }
+        }
+
+        // Calls beyond either limit get further connections, as in Envoy, so several may be dialled at once.
+        for most in [limits.max_concurrent_streams, limits.max_requests_per_connection].into_iter().flatten() {
+            let most = usize::try_from(most).unwrap_or(usize::MAX).max(1);
+            self.streams = self.streams.min(most);
+            self.streams_if_none_is_open = self.streams_if_none_is_open.min(most);
+            self.streams_max = self.streams_max.min(most);
+            self.dials_max = self.dials_max.max(16);
+        }
+        self
+    }
+
+    /// Whether a connection outlasts its first call.
+    pub fn is_reused(&self) -> bool {
+        self.calls_max.is_none_or(|most| most > 1)
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    #[test]
-    fn only_flows_that_end_all_the_time_are_brief() {
-        let are_brief =
-            |count, ended, millis| are_flows_brief(vec![Turnover { ended, age: Duration::from_millis(millis) }; count]);
+    const TCP: Traffic = Traffic::Tcp { open: 50 };
 
-        assert!(are_brief(16, 2, 50) && are_brief(1, 1000, 30_000));
-        assert!(!are_brief(100, 0, 10), "a pool that has just been filled");
-        assert!(!are_brief(1, 10, 10), "a short burst");
-        assert!(!are_brief(20, 30, 30_000));
+    fn of(traffic: Traffic, grade: Grade, pods: usize, expects_bulk: bool) -> Sharing {
+        sharing(Demand::Remote(RemoteCall { traffic, grade, round_trip: Duration::ZERO, pods }), || expects_bulk)
     }
 
     #[test]
-    fn idle_connections_stay_only_where_they_cost_little() {
-        let plain = NewInnerConnection { streams: CROWDED_STREAMS, ..NewInnerConnection::default() };
-        assert_eq!(inner_lifetime_limit(plain), None);
-
-        for limited in [
-            NewInnerConnection { streams: CROWDED_STREAMS + 1, ..plain },
-            NewInnerConnection { involves_site: true, ..plain },
-            NewInnerConnection { is_unmeshed: true, ..plain },
+    fn requests_and_tcp_flows_share_under_the_same_conditions() {
+        for (grade, expects_bulk, expected) in [
+            (Grade::Near, false, 100),
+            (Grade::Near, true, 100),
+            (Grade::Clean, false, 100),
+            (Grade::Clean, true, 1),
+            (Grade::Lossy, false, 1),
+            (Grade::Bad, false, 1),
         ] {
-            assert_eq!(inner_lifetime_limit(limited), Some(INNER_LIFETIME));
+            for traffic in [Traffic::ShortRequest, Traffic::Request, TCP] {
+                let sharing = of(traffic, grade, PODS_MAX, expects_bulk);
+                assert_eq!((sharing.streams, sharing.is_reused()), (expected, true), "{traffic:?} {grade:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn udp_flows_and_flows_to_a_large_group_get_new_connections_until_they_are_many() {
+        for (open, streams) in [(1, 1), (127, 1), (128, 2), (1000, 15), (50_000, 128)] {
+            for (traffic, pods) in [(Traffic::Udp { open }, 1), (Traffic::Tcp { open }, PODS_MAX + 1)] {
+                let sharing = of(traffic, Grade::Near, pods, false);
+                assert_eq!((sharing.streams_max, sharing.is_reused()), (streams, streams > 1), "{traffic:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn the_limits_of_a_destination_bound_every_way_to_share() {
+        let concurrent = ConnectionPool { max_concurrent_streams: Some(3), ..ConnectionPool::default() };
+        let in_total = ConnectionPool { max_requests_per_connection: Some(3), ..ConnectionPool::default() };
+
+        for limits in [concurrent, in_total] {
+            for sharing in [Sharing::LOCAL, of(Traffic::ShortRequest, Grade::Lossy, 1, false)] {
+                let Sharing { streams, streams_if_none_is_open, streams_max, .. } = sharing.within(&limits);
+                assert_eq!(streams.max(streams_if_none_is_open).max(streams_max), 3);
+            }
         }
     }
 }

@@ -35,7 +35,7 @@ where
     let served = server.run(when_woken(drain.cancelled()), |request, respond, connection| {
         let (parts, body) = request.into_parts();
         if settings.follows_keep_alive && parts.method == Method::CONNECT {
-            Pings::of_headers(&parts.headers).into_iter().for_each(|pings| connection.liveness.set_pings(pings));
+            connection.liveness.set_pings(Pings::of_headers(&parts.headers).or(settings.pings));
         }
         let request = Request::from_parts(parts, ());
         let (meter, in_use) = (connection.meter.clone(), Arc::new(connection.streams.enter()));

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use h2::{Ping, PingPong};
 use http::{HeaderMap, HeaderName, HeaderValue};
-use mesh::model::{Http2KeepAlive, TcpKeepAlive};
+use mesh::model::{ConnectionPool, Http2KeepAlive, TcpKeepAlive};
 use mesh::timers::LONG_SILENCE;
 use mesh::transport::Silence;
 use rustls::AlertDescription;
@@ -56,9 +56,20 @@ impl Pings {
         Self { idle: interval, in_use: interval, silent_after: dead_after, dead_after }
     }
 
+    /// The pings of flows to another cluster, if their destination asks for more than [`Self::ACROSS_CLUSTERS`].
+    pub(crate) fn of_remote_flows(pool: &ConnectionPool) -> Option<Self> {
+        pool.keep_alive.as_ref().and_then(Self::for_tcp_keep_alive)
+    }
+
+    /// The pings of requests to another cluster. By default there are none: requests outlive short outages, and the
+    /// gateways watch the path.
+    pub(crate) fn of_remote_requests(pool: &ConnectionPool) -> Option<Self> {
+        pool.http2_keep_alive.map(Self::from).or_else(|| Self::of_remote_flows(pool))
+    }
+
     /// Pings that give up when the kernel would with these settings; `None` if that is no sooner than between clusters by
     /// default. What is not set has the value of Linux.
-    pub(crate) fn for_tcp_keep_alive(keep_alive: &TcpKeepAlive) -> Option<Self> {
+    fn for_tcp_keep_alive(keep_alive: &TcpKeepAlive) -> Option<Self> {
         let time = keep_alive.time.unwrap_or(Duration::from_secs(7200));
         let interval = keep_alive.interval.unwrap_or(Duration::from_secs(75));
         let total = time.saturating_add(interval.saturating_mul(keep_alive.probes.unwrap_or(9)));
@@ -161,12 +172,8 @@ impl Liveness {
         self.silent.cancel();
     }
 
-    pub(crate) fn pings(&self) -> Option<Pings> {
-        *self.pings.borrow()
-    }
-
-    pub(crate) fn set_pings(&self, pings: Pings) {
-        self.pings.send_if_modified(|known| known.replace(pings) != Some(pings));
+    pub(crate) fn set_pings(&self, pings: Option<Pings>) {
+        self.pings.send_if_modified(|known| std::mem::replace(known, pings) != pings);
     }
 
     pub(super) fn note_received(&self) {
@@ -197,7 +204,11 @@ impl Liveness {
         let (mut changes, mut quiet_for) = (self.pings.subscribe(), Duration::ZERO);
         loop {
             let reads = self.reads();
-            let Some(pings) = *changes.borrow_and_update() else { return std::future::pending().await };
+            let Some(pings) = *changes.borrow_and_update() else {
+                // The sender is a field of `self`, so this cannot fail.
+                let _ = changes.changed().await;
+                continue;
+            };
             if timeout(pings.in_use, changes.changed()).await.is_ok() {
                 continue;
             }

@@ -52,7 +52,7 @@ pub struct Settings {
     pub is_removed: IsRemoved,
     /// Set for the client of an inner connection.
     pub watchdog: Option<Arc<Watchdog>>,
-    /// Whether a server pings as a CONNECT asks it to. That suits connections with a single flow.
+    /// Whether a server pings as the latest CONNECT asks it to. That suits connections to one port of one service.
     pub follows_keep_alive: bool,
     /// How long the connection waits at its end for the peer to close too.
     pub linger: Duration,
@@ -152,7 +152,8 @@ pub(crate) const STREAM_WINDOW: u32 = 256 * 1024;
 const OUTSIDE_CONNECTION_WINDOW: u32 = 128 * STREAM_WINDOW;
 /// The largest that HTTP/2 allows. The windows of all streams fit into it, so that those which are not read never stall the
 /// others.
-pub(crate) const CONNECTION_WINDOW: u32 = (1 << 31) - 1;
+const CONNECTION_WINDOW: u32 = (1 << 31) - 1;
+const _: () = assert!(mesh::transport::REMOTE_STREAMS_MAX <= (CONNECTION_WINDOW / WAN_STREAM_WINDOW) as usize);
 
 /// Streams that a client opens on one connection, with windows of up to 1 MiB.
 pub(crate) const STREAMS_MAX: usize = 1024;

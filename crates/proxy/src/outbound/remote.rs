@@ -5,3 +5,4 @@ pub(super) mod flows;
 pub(super) mod group;
 pub(super) mod path_events;
 pub(super) mod paths;
+mod revise;

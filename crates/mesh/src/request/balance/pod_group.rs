@@ -38,6 +38,9 @@ pub struct ShunnedPods {
 }
 
 impl ShunnedPods {
+    /// No pod is shunned.
+    pub const NONE: Self = Self { avoided: Vec::new(), excluded: Vec::new(), failing: Vec::new(), silent: Vec::new() };
+
     /// Judges the known pods of a group that has `count`. Ejections are ignored below `min_health_percent`, and
     /// doubts if no pod is free of them.
     pub fn of<'a>(
@@ -74,35 +77,12 @@ impl ShunnedPods {
         let are_few = |pods: &&Vec<String>| 2 * pods.len() <= count;
         [&self.failing, &self.silent].into_iter().find(are_few).map_or(&[], Vec::as_slice)
     }
-
-    /// What a dial avoids, so that it reaches a pod that is not `known` yet, or else the one that the load balancer picks.
-    pub fn steer(&self, known: &[String], count: usize, pick: impl FnOnce(&[&str]) -> Option<usize>) -> Vec<String> {
-        if count > PODS_MAX {
-            return [&self.avoided, self.spared(count)].concat();
-        }
-        let mut others: Vec<&str> =
-            known.iter().filter(|pod| !self.avoided.contains(pod)).map(String::as_str).collect();
-        if known.len() >= count
-            && let Some(picked) = pick(&others)
-        {
-            others.remove(picked);
-        }
-        self.avoided.iter().cloned().chain(others.into_iter().map(str::to_owned)).collect()
-    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::request::{Condition, Fault};
-
-    #[test]
-    fn a_dial_is_steered_to_an_unknown_pod_and_then_to_the_picked_one() {
-        let known = ["a", "b", "c"].map(str::to_owned);
-        let shunned = ShunnedPods { avoided: vec!["a".into()], failing: vec!["b".into()], ..ShunnedPods::default() };
-        let avoided = [3, 4, 100].map(|count| shunned.steer(&known, count, |_| Some(0)).concat());
-        assert_eq!(avoided, ["ac", "abc", "ab"]);
-    }
 
     #[test]
     fn a_silent_pod_is_spared_although_all_others_fail() {

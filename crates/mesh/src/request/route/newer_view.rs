@@ -1,10 +1,12 @@
 //! What a newer view means for a request or a UDP flow that has been routed already.
 
+use std::sync::Arc;
+
 use super::context::Context;
 use super::decision::{RouteDecision, RouteOutcome, ServiceScope};
 use super::tier::Target;
 use super::{RouteRequest, destination, withdrawn};
-use crate::model::{Denial, Destination, Host, HttpAction, View};
+use crate::model::{Denial, Destination, Host, HttpAction, ServiceName, TrafficPolicy, View};
 
 /// Returns the decision with the targets that its service, port and subset have in a newer view. The rule is kept,
 /// because it has already rewritten the request. Returns `None` if the client needs exactly the target that it chose,
@@ -37,6 +39,25 @@ pub fn retarget(view: &View, decision: &RouteDecision, entropy: u64) -> Option<R
     // The targets say whether mTLS is expected, which is right only together with their own policy.
     let fits = outcome == RouteOutcome::Refuse || (service == decision.service && policy == decision.policy);
     fits.then(|| RouteDecision { revision, outcome, cross_cluster, ..decision.clone() })
+}
+
+/// Returns the traffic policy that a view has for a port of a service, or `None` if it lacks the service or the subset.
+pub fn traffic_policy(
+    view: &View,
+    service: &ServiceName,
+    subset: Option<&str>,
+    port: u16,
+) -> Option<Arc<TrafficPolicy>> {
+    let host = Host::Clusterset(service.clone());
+    let request = RouteRequest::to(&host, port);
+    let rules = Context::new(view, &request).destination_rules(view.services.get(service)?);
+
+    let policies = match (rules, subset) {
+        (None, None) => return Some(Arc::default()),
+        (Some(rules), None) => &rules.policy,
+        (rules, Some(name)) => &rules?.subsets.get(name)?.policy,
+    };
+    Some(Arc::clone(policies.of_port(port)))
 }
 
 /// Whether a UDP flow must be routed again. `target` is its destination, or `None` if it is passed through. Both

@@ -31,7 +31,7 @@ use crate::records::access::{AttemptedServer, INTRODUCTION, Party, Record, Serve
 use crate::records::metrics::MetricEvent;
 use crate::transport::pool::local::LocalKey;
 use crate::transport::pool::peer::PeerConnection;
-use crate::transport::pool::{PickPod, PodChoice, Policy, Pooled, dial, origin};
+use crate::transport::pool::{PickPod, PodChoice, PoolRequest, Pooled, dial, origin};
 use crate::udp::side_channel::DatagramChannel;
 
 /// An open connection to a server, over which nothing but [`EarlyData`] was sent yet.
@@ -249,9 +249,9 @@ impl Engine {
             Target::Local { endpoint, address, expected: Some(expected), .. } => {
                 let key = LocalKey::of(*address, expected);
                 let pod = LocalPod { name: endpoint, address: *address, key: &key };
-                let dial = || self.dial_local(decision, pod, Settings::default());
-                let lease =
-                    attempts.unless_outdone(chosen, self.opaque.get_outliving(&key, Policy::SHARED, &[], dial)).await?;
+                let dial = |_| self.dial_local(decision, pod, Settings::default());
+                let request = PoolRequest::local(None, Some(Pings::FLOWS));
+                let lease = attempts.unless_outdone(chosen, self.opaque.get(&key, &request, dial)).await?;
 
                 let (host, early) = (address.ip().to_string(), &mut EarlyData::default());
                 let opening = send_connect(&lease, (&host, address.port()), (view, decision), ingress, None, early);
@@ -294,7 +294,7 @@ impl Engine {
     ) -> Result<Connected, UpstreamError> {
         let target = &chosen.target;
         let (key, group) = chosen.remote()?;
-        let pings = decision.policy.pool.keep_alive.as_ref().and_then(Pings::for_tcp_keep_alive);
+        let pings = Pings::of_remote_flows(&decision.policy.pool);
         let shunned = &attempts.shunned_pods(chosen);
         let pick: &PickPod<'_> = &attempts.pod_picker(group);
         // Flows stay for long. While no pod fails, taking the least busy one spreads them better than a random choice.
@@ -303,11 +303,11 @@ impl Engine {
             || (decision.policy.balancer == Balancer::LeastRequest && shunned.failing.is_empty());
         let pods = PodChoice { count: target.pods(), shunned, pick: (!takes_least_busy).then_some(pick) };
         let servers = RemoteServers { key, group, expected, pods, timeout: decision.connect_timeout };
-        let leasing = self.remote_flows.lease(&self.remote_dialer, &servers, pings, &self.config.life.ended);
+        let leasing = self.remote_flows.lease(&self.remote_dialer, &servers, decision.subset.as_deref(), pings);
         let lease = attempts.unless_outdone(chosen, leasing).await?;
         chosen.bind(&lease.endpoint);
         // Early data would forbid a retry if the pooled connection turns out to be dead.
-        let may_be_dead = lease.may_be_dead();
+        let may_be_dead = lease.may_be_dead;
         let mut none = EarlyData::default();
         let early = if may_be_dead { &mut none } else { early };
         let host = key.service.clusterset_host();
@@ -349,7 +349,7 @@ impl Engine {
             let pod_unready = self.remote_dialer.paths.unready_token(key, &lease.endpoint);
             Box::new(RemoteDatagrams { channel, pod_unready, path_down: Arc::clone(&lease.path_down) })
         });
-        let cost = if lease.is_dedicated() { Cost::DEDICATED_FLOW } else { Cost::MULTIPLEXED_FLOW };
+        let cost = if lease.is_exclusive { Cost::DEDICATED_FLOW } else { Cost::MULTIPLEXED_FLOW };
         Ok(Connected { upstream: Box::new(io), datagrams, server, cost, hold: Box::new(lease) })
     }
 }

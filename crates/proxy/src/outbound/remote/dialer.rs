@@ -16,10 +16,10 @@ use crate::error::UpstreamError;
 use crate::http2::Settings;
 use crate::io::stream::BoxFuture;
 use crate::outbound::Paths;
-use crate::transport::pool::PodChoice;
 use crate::transport::pool::dial::{self, Lateness, RemoteKey, RemoteRequest};
 use crate::transport::pool::gateways::Gateways;
 use crate::transport::pool::peer::PeerConnection;
+use crate::transport::pool::{DialOrder, PodChoice};
 
 /// Opens connections to servers in other clusters; clones share it.
 #[derive(Clone)]
@@ -47,16 +47,17 @@ struct Dial {
     group: Arc<RemoteGroup>,
     expected: BTreeSet<SpiffeId>,
     pods: usize,
+    is_pooled: bool,
     timeout: Duration,
     settings: Settings,
 }
 
 impl RemoteDialer {
-    /// Opens inner mTLS to one of the servers, and to an `avoided` one only if there is no other.
+    /// Opens inner mTLS to one of the servers.
     pub(crate) fn open(
         &self,
         servers: &RemoteServers<'_>,
-        avoided: Vec<String>,
+        DialOrder { avoided_pods, is_pooled }: DialOrder,
         settings: Settings,
     ) -> BoxFuture<'static, Result<PeerConnection, UpstreamError>> {
         let dial = Dial {
@@ -65,11 +66,12 @@ impl RemoteDialer {
             group: Arc::clone(servers.group),
             expected: servers.expected.clone(),
             pods: servers.pods.count,
+            is_pooled,
             timeout: servers.timeout,
             settings,
         };
         let failed = servers.pods.shunned.avoided.clone();
-        Box::pin(Arc::new(dial).watched(avoided, failed))
+        Box::pin(Arc::new(dial).watched(avoided_pods, failed))
     }
 }
 
@@ -137,7 +139,7 @@ impl Dial {
         overdue: CancellationToken,
     ) -> Result<PeerConnection, UpstreamError> {
         let Self { dialer, key, expected, settings, .. } = &*self;
-        let avoided_pods = &avoided[..];
+        let order = &DialOrder { avoided_pods: avoided, is_pooled: self.is_pooled };
         let on_late_pod = &|pod: &str, lateness| {
             if self.pods > 1 {
                 let pod = self.group.pod(pod);
@@ -151,18 +153,11 @@ impl Dial {
         let paths = dialer.paths.clone();
         let path_down_token =
             Arc::new(move |gateway: &str, path: &str, at: Instant| paths.down_token(gateway, path, at));
-        let request = RemoteRequest {
-            key,
-            expected,
-            avoided_pods,
-            timeout: self.timeout,
-            settings,
-            on_late_pod,
-            path_down_token,
-        };
+        let request =
+            RemoteRequest { key, expected, order, timeout: self.timeout, settings, on_late_pod, path_down_token };
         let remote = dial::remote(&dialer.credentials, &dialer.gateways, &dialer.directory.view(), &request).await?;
         if key.pod.is_none() {
-            self.group.record_pick(&remote.endpoint, avoided_pods);
+            self.group.record_pick(&remote.endpoint, &order.avoided_pods);
         }
         Ok(remote)
     }

@@ -4,13 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Instant;
 
-use mesh::request::PODS_MAX;
 use mesh::timers::{POD_MEMORY, POD_SEARCH_INTERVAL};
 use parking_lot::{Mutex, MutexGuard};
 
 use crate::outbound::target_key::TargetKey;
 use crate::transport::health::{HealthTable, SharedHealth};
-use crate::transport::pool::PodChoice;
 use crate::transport::pool::dial::RemoteKey;
 
 #[derive(Debug)]
@@ -70,17 +68,6 @@ impl RemoteGroup {
             known.by_name.retain(|pod, _| avoided.contains(pod));
             known.complete_at = Some(Instant::now());
         }
-    }
-
-    /// What the dial for a single flow avoids.
-    pub(crate) fn steer(&self, choice: &PodChoice<'_>) -> Vec<String> {
-        let Some(pick) = choice.pick else { return choice.shunned.avoided.clone() };
-        let known = self.lock();
-        let names = Vec::from_iter(known.by_name.keys().take(PODS_MAX).cloned());
-        let count = known.count(choice.count, Instant::now());
-        // The load balancer locks them too.
-        drop(known);
-        choice.shunned.steer(&names, count, pick)
     }
 
     /// Forgets unused pods, and returns whether any is left.

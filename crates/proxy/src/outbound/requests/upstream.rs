@@ -8,7 +8,7 @@ use http::header::{ACCEPT, CONTENT_LENGTH, CONTENT_TYPE};
 use http::{HeaderName, HeaderValue, request};
 use mesh::model::{Protocol, SpiffeId};
 use mesh::request::{Failure, RouteDecision, Target};
-use mesh::transport::Grade;
+use mesh::transport::{Demand, Traffic};
 
 use super::outgoing::OutgoingRequest;
 use crate::error::UpstreamError;
@@ -26,8 +26,7 @@ use crate::transport::pool::direct::Negotiation;
 use crate::transport::pool::local::LocalKey;
 use crate::transport::pool::origin::DialTarget;
 use crate::transport::pool::peer::PeerConnection;
-use crate::transport::pool::preconnect::PoolRequest;
-use crate::transport::pool::{Lease, PodChoice, Policy};
+use crate::transport::pool::{Lease, PodChoice, PoolRequest};
 
 /// A connection on which one request may be sent.
 pub(crate) enum Upstream {
@@ -64,16 +63,13 @@ impl Engine {
         match target {
             Target::Local { endpoint, address, expected: Some(expected), .. } => {
                 let key = LocalKey::of(*address, expected);
-                let policy = Policy::SHARED.within(&decision.policy.pool);
-                let dial = || {
-                    let pings = decision.policy.pool.http2_keep_alive.map_or(Pings::REQUESTS, Pings::from);
-                    self.dial_local(
-                        decision,
-                        LocalPod { name: endpoint, address: *address, key: &key },
-                        PeerConnection::request_settings(Some(pings)),
-                    )
-                };
-                let lease = attempts.unless_outdone(chosen, self.local.get_outliving(&key, policy, &[], dial)).await?;
+                let pod = LocalPod { name: endpoint, address: *address, key: &key };
+                let limits = &decision.policy.pool;
+                let pings = Some(limits.http2_keep_alive.map_or(Pings::REQUESTS, Pings::from));
+
+                let dial = |_| self.dial_local(decision, pod, PeerConnection::request_settings(pings));
+                let request = PoolRequest::local(Some(limits), pings);
+                let lease = attempts.unless_outdone(chosen, self.local.get(&key, &request, dial)).await?;
                 let server = server_over(outgoing.view, decision, target, &lease, || key.address.to_string());
                 Ok(Upstream::Sidecar { lease, port: address.port(), server })
             }
@@ -137,23 +133,18 @@ impl Engine {
     ) -> Result<Lease<PeerConnection>, UpstreamError> {
         let decision = attempts.decision;
         let (key, group) = chosen.remote()?;
-        let pool = &decision.policy.pool;
-        let of_tcp = || pool.keep_alive.as_ref().and_then(Pings::for_tcp_keep_alive);
-        // By default there are none: requests outlive short outages, and the gateways watch the path.
-        let pings = pool.http2_keep_alive.map(Pings::from).or_else(of_tcp);
-        let (policy, short_request) = match self.remote_dialer.gateways.grade(&key.cluster) {
-            Grade::Near => (Policy::NEAR.within(pool), true),
-            Grade::Clean => (Policy::CLEAN.within(pool), is_short_request(outgoing.head)),
-            Grade::Lossy | Grade::Bad => (Policy::REMOTE.within(pool), is_short_request(outgoing.head)),
-        };
+        let limits = &decision.policy.pool;
+        let pings = Pings::of_remote_requests(limits);
+        let traffic = if is_short_request(outgoing.head) { Traffic::ShortRequest } else { Traffic::Request };
+        let demand = Demand::Remote(self.remote_dialer.gateways.demand(&key.cluster, traffic, chosen.target.pods()));
 
         let shunned = &attempts.shunned_pods(chosen);
         let pick = attempts.pod_picker(group);
         let pods = PodChoice { count: chosen.target.pods(), shunned, pick: Some(&pick) };
         let servers = RemoteServers { key, group, expected, pods, timeout: decision.connect_timeout };
-        let dial = |avoided| self.remote_dialer.open(&servers, avoided, PeerConnection::request_settings(pings));
-        let pool_request = PoolRequest { policy, short_request, pods, ended: &self.config.life.ended };
-        self.remote.get_preconnected(key, &pool_request, dial).await
+        let dial = |order| self.remote_dialer.open(&servers, order, PeerConnection::request_settings(pings));
+        let request = PoolRequest { demand, limits: Some(limits), pings, subset: decision.subset.as_deref(), pods };
+        self.remote.get(key, &request, dial).await
     }
 }
 

@@ -4,29 +4,99 @@
 //! gateway or its group demands it. Its successor is dialled while it still serves, so no request waits for that.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use mesh::transport::INNER_LIFETIME;
+use mesh::model::ConnectionPool;
+use mesh::transport::{Demand, INNER_LIFETIME, PodRule, RemoteCall, Sharing, Traffic};
 
-use super::policy::Policy;
+use crate::http2::Pings;
 
+/// Maximum idle timeout, whatever a policy says.
+const IDLE_LONGEST: Duration = Duration::from_secs(3600);
 /// The fraction of a connection's lifetime after which the connection should be replaced.
 const YOUNG: f64 = 0.75;
 /// The number of requests from which a connection counts as busy and is rotated. A handshake costs about as much as a
 /// few requests, so after this many its cost is negligible.
 const ROTATION_REQUESTS: usize = 100;
 
+/// How long the connections of a destination live, and how they are pinged. A change applies to the open ones.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Upkeep {
+    /// An unused connection is closed after this time.
+    idle: Duration,
+    /// The same for the last connection to a pod.
+    idle_last: Duration,
+    /// A connection accepts nothing new after this age, shortened by up to a third at random.
+    lifetime: Option<Duration>,
+    /// Whether a busy connection is replaced regularly, so that its load follows gateways and pods.
+    rotates: bool,
+    pub(crate) pings: Option<Pings>,
+}
+
+impl Upkeep {
+    pub(super) const LOCAL: Self = Self::idling(300, 300);
+    /// For requests to another cluster, where a new connection costs a round trip.
+    pub(crate) const REMOTE_REQUESTS: Self = Self { rotates: true, ..Self::idling(30, 15 * 60) };
+    /// After a pause, reusing a connection saves a flow only CPU time, and no round trip.
+    const REMOTE_FLOWS: Self = Self { rotates: true, ..Self::idling(5, 30) };
+    /// For flows whose pods the gateway picks. Only new connections reach new pods.
+    const UNSTEERED_FLOWS: Self = Self { lifetime: Some(INNER_LIFETIME), ..Self::idling(5, 5) };
+
+    const fn idling(seconds: u64, seconds_of_last: u64) -> Self {
+        let idle = Duration::from_secs(seconds);
+        Self { idle, idle_last: Duration::from_secs(seconds_of_last), lifetime: None, rotates: false, pings: None }
+    }
+
+    pub(super) fn of(demand: Demand, sharing: &Sharing, limits: Option<&ConnectionPool>, pings: Option<Pings>) -> Self {
+        let usual = match demand {
+            Demand::Local => Self::LOCAL,
+            Demand::Remote(RemoteCall { traffic: Traffic::Request | Traffic::ShortRequest, .. }) => {
+                Self::REMOTE_REQUESTS
+            }
+            Demand::Remote(_) if sharing.pod == PodRule::Any => Self::UNSTEERED_FLOWS,
+            Demand::Remote(_) => Self::REMOTE_FLOWS,
+        };
+        limits.map_or(Self { pings, ..usual }, |limits| usual.within(limits, pings))
+    }
+
+    /// Applies a destination's idle timeout, maximum age and pings.
+    pub(crate) fn within(self, limits: &ConnectionPool, pings: Option<Pings>) -> Self {
+        Self {
+            // Connections to other clusters occupy streams of the gateways, so only the last connection to a pod may stay
+            // idle for longer than the default.
+            idle: idle_of(limits, self.idle).min(if self.rotates { self.idle } else { IDLE_LONGEST }),
+            idle_last: idle_of(limits, self.idle_last),
+            lifetime: limits.max_connection_duration.or(self.lifetime),
+            rotates: self.rotates,
+            pings,
+        }
+    }
+}
+
+/// The idle timeout of a connection; zero means no limit, as in Envoy.
+pub(super) fn idle_of(pool: &ConnectionPool, default: Duration) -> Duration {
+    match pool.http_idle_timeout {
+        None => default,
+        Some(Duration::ZERO) => IDLE_LONGEST,
+        Some(idle) => idle.min(IDLE_LONGEST),
+    }
+}
+
 /// The limits of one connection's life.
 pub(super) struct Life {
+    /// Its calls so far, those in progress included.
+    pub(super) calls: usize,
+    opened_at: Instant,
+    /// For how long the gateway allows new calls on it, if there is a limit.
+    allowed_for: Option<Duration>,
+    /// The share of each limit that it gets, so that connections do not end together.
+    share: f64,
     /// The lifetime that the destination's policy or the gateway imposes, if any.
     limit: Option<Span>,
-    /// The lifetime after which a busy connection is replaced, so that its load follows changes of gateways and pods.
-    /// Does not apply to a quiet connection.
+    /// The lifetime after which it is replaced if it is busy.
     rotation: Option<Span>,
-    /// Whether the connection should be replaced because its group has gained pods that the pool would not otherwise
-    /// reach.
-    is_outdated: AtomicBool,
+    /// Whether it should be replaced because its group has gained pods that the pool would not otherwise reach.
+    is_outdated: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -42,34 +112,48 @@ impl Span {
 }
 
 impl Life {
-    /// Computes the limits of a new connection. `until` is the time until which the gateway allows new requests on it.
-    /// `jitter`, from 0 to 1, shortens the lifetime by up to a third, so that connections do not end together.
-    pub(super) fn new(now: Instant, policy: &Policy, until: Option<Instant>, jitter: f64) -> Self {
-        let span = |length: Duration| Span::new(now, length.mul_f64(1.0 - jitter / 3.0));
-        let limits = [policy.lifetime, until.map(|until| until.saturating_duration_since(now))];
-        Self {
-            limit: limits.into_iter().flatten().min().and_then(span),
-            rotation: span(INNER_LIFETIME).filter(|_| policy.rotates),
-            is_outdated: AtomicBool::new(false),
-        }
+    /// Computes the limits of a new connection. `until` is the time until which the gateway allows new calls on it.
+    /// `jitter`, from 0 to 1, shortens the lifetime by up to a third.
+    pub(super) fn new(now: Instant, upkeep: &Upkeep, until: Option<Instant>, jitter: f64) -> Self {
+        let mut life = Self {
+            calls: 0,
+            opened_at: now,
+            allowed_for: until.map(|until| until.saturating_duration_since(now)),
+            share: 1.0 - jitter / 3.0,
+            limit: None,
+            rotation: None,
+            is_outdated: false,
+        };
+        life.follow(upkeep);
+        life
     }
 
-    /// Whether the connection accepts more requests, given the number of `requests` that it has had.
-    pub(super) fn is_usable(&self, now: Instant, requests: usize) -> bool {
-        let rotation = self.rotation.filter(|_| requests >= ROTATION_REQUESTS);
+    /// Computes the limits again.
+    pub(super) fn follow(&mut self, upkeep: &Upkeep) {
+        let span = |length: Duration| Span::new(self.opened_at, length.mul_f64(self.share));
+        self.limit = upkeep.lifetime.into_iter().chain(self.allowed_for).min().and_then(span);
+        self.rotation = span(INNER_LIFETIME).filter(|_| upkeep.rotates);
+    }
+
+    /// Whether the connection is not too old for more calls.
+    pub(super) fn is_usable(&self, now: Instant) -> bool {
+        let rotation = self.rotation.filter(|_| self.calls >= ROTATION_REQUESTS);
         self.limit.into_iter().chain(rotation).all(|span| now < span.usable_until)
     }
 
-    /// Whether the connection needs no successor yet, given the number of `requests` that it has had.
-    pub(super) fn is_young(&self, now: Instant, requests: usize) -> bool {
-        let rotation = self.rotation.filter(|_| requests as f64 >= ROTATION_REQUESTS as f64 * YOUNG);
-        let is_outdated = self.is_outdated.load(Ordering::Relaxed);
-        !is_outdated && self.limit.into_iter().chain(rotation).all(|span| now < span.young_until)
+    pub(super) fn has_calls_left(&self, sharing: &Sharing) -> bool {
+        sharing.calls_max.is_none_or(|most| self.calls < most as usize)
+    }
+
+    /// Whether the connection needs no successor yet.
+    pub(super) fn is_young(&self, now: Instant) -> bool {
+        let rotation = self.rotation.filter(|_| self.calls as f64 >= ROTATION_REQUESTS as f64 * YOUNG);
+        !self.is_outdated && self.limit.into_iter().chain(rotation).all(|span| now < span.young_until)
     }
 
     /// Marks the connection as due for replacement. Its successor may lead to another pod.
-    pub(super) fn outdate(&self) {
-        self.is_outdated.store(true, Ordering::Relaxed);
+    pub(super) fn outdate(&mut self) {
+        self.is_outdated = true;
     }
 }
 
@@ -79,17 +163,14 @@ pub(super) struct Usage<'a> {
     pub(super) pod: &'a str,
     /// How long the connection has been unused; `None` while it has requests.
     pub(super) unused_for: Option<Duration>,
-    /// The idle timeout of the connection.
-    pub(super) idle: Duration,
-    /// The idle timeout that replaces `idle` if this is the most recently used connection to its pod. `None` if the
-    /// connection is due for replacement.
-    pub(super) idle_last: Option<Duration>,
+    /// One that is due for replacement never counts as the last connection to its pod.
+    pub(super) is_young: bool,
 }
 
 /// Returns, for each connection of a destination, whether the connection stays open.
-pub(super) fn stay_open(connections: &[Usage<'_>]) -> Vec<bool> {
+pub(super) fn stay_open(connections: &[Usage<'_>], upkeep: &Upkeep) -> Vec<bool> {
     let mut last_used: BTreeMap<&str, usize> = BTreeMap::new();
-    for (index, usage) in connections.iter().enumerate().filter(|(_, usage)| usage.idle_last.is_some()) {
+    for (index, usage) in connections.iter().enumerate().filter(|(_, usage)| usage.is_young) {
         let last = last_used.entry(usage.pod).or_insert(index);
         if usage.unused_for < connections[*last].unused_for {
             *last = index;
@@ -97,7 +178,7 @@ pub(super) fn stay_open(connections: &[Usage<'_>]) -> Vec<bool> {
     }
 
     let stays = |(index, usage): (usize, &Usage<'_>)| {
-        let longest = usage.idle_last.filter(|_| last_used[usage.pod] == index).unwrap_or(usage.idle);
+        let longest = if last_used.get(usage.pod) == Some(&index) { upkeep.idle_last } else { upkeep.idle };
         usage.unused_for.is_none_or(|time| time < longest)
     };
     connections.iter().enumerate().map(stays).collect()
@@ -110,10 +191,10 @@ mod tests {
     #[test]
     fn only_a_busy_connection_is_replaced_and_its_successor_comes_first() {
         let now = Instant::now();
-        let life = Life::new(now, &Policy::REMOTE, None, 0.0);
-        let state = |seconds, requests| {
+        let state = |seconds, calls| {
+            let life = Life { calls, ..Life::new(now, &Upkeep::REMOTE_REQUESTS, None, 0.0) };
             let then = now + Duration::from_secs(seconds);
-            (life.is_young(then, requests), life.is_usable(then, requests))
+            (life.is_young(then), life.is_usable(then))
         };
 
         assert_eq!([state(3600, 74), state(3600, 75), state(3600, 100)], [(true, true), (false, true), (false, false)]);
@@ -124,30 +205,35 @@ mod tests {
     fn a_limit_of_the_gateway_or_the_policy_also_ends_a_quiet_connection() {
         let now = Instant::now();
         let limit = Duration::from_secs(20);
-        let of_policy = Life::new(now, &Policy { lifetime: Some(limit), ..Policy::REMOTE }, Some(now + limit * 9), 0.0);
+        let of_policy =
+            Life::new(now, &Upkeep { lifetime: Some(limit), ..Upkeep::REMOTE_REQUESTS }, Some(now + limit * 9), 0.0);
 
-        for life in [Life::new(now, &Policy::REMOTE, Some(now + limit), 0.0), of_policy] {
+        for life in [Life::new(now, &Upkeep::REMOTE_REQUESTS, Some(now + limit), 0.0), of_policy] {
             let almost = now + Duration::from_secs(19);
-            assert!(!life.is_young(almost, 0) && life.is_usable(almost, 0) && !life.is_usable(now + limit, 0));
+            assert!(!life.is_young(almost) && life.is_usable(almost) && !life.is_usable(now + limit));
         }
     }
 
     #[test]
     fn one_connection_to_each_pod_outlasts_ten_idle_minutes() {
         let left = [20_u64, 40, 600, 1000].map(|seconds| {
-            let Policy { idle, idle_last, .. } = Policy::REMOTE;
-            let unused = |pod, more: u64| Usage {
-                pod,
-                unused_for: Some(Duration::from_secs(seconds + more)),
-                idle,
-                idle_last: Some(idle_last),
-            };
-            let due = Usage { idle_last: None, ..unused("c", 0) };
+            let unused =
+                |pod, more: u64| Usage { pod, unused_for: Some(Duration::from_secs(seconds + more)), is_young: true };
+            let due = Usage { is_young: false, ..unused("c", 0) };
             let busy = Usage { unused_for: None, ..due };
 
-            let stay = stay_open(&[unused("a", 2), unused("a", 0), unused("a", 1), unused("b", 0), due, busy]);
+            let all = [unused("a", 2), unused("a", 0), unused("a", 1), unused("b", 0), due, busy];
+            let stay = stay_open(&all, &Upkeep::REMOTE_REQUESTS);
             String::from_iter(stay.into_iter().map(|stays| if stays { 'o' } else { '-' }))
         });
         assert_eq!(left, ["oooooo", "-o-o-o", "-o-o-o", "-----o"]);
+    }
+
+    #[test]
+    fn a_long_idle_timeout_keeps_only_one_connection_to_each_remote_pod() {
+        let limits = ConnectionPool { http_idle_timeout: Some(IDLE_LONGEST), ..ConnectionPool::default() };
+        let seconds = |upkeep: Upkeep| [upkeep.idle, upkeep.idle_last].map(|it| it.as_secs());
+        assert_eq!(seconds(Upkeep::REMOTE_REQUESTS.within(&limits, None)), [30, 3600]);
+        assert_eq!(seconds(Upkeep::LOCAL.within(&limits, None)), [3600, 3600]);
     }
 }

@@ -15,6 +15,7 @@ use mesh::transport::{Framing, LaneSwitch, StallTimeouts};
 use tokio::time::timeout_at;
 use tokio_util::sync::CancellationToken;
 
+use super::DialOrder;
 use super::flow_header::{accepted, connect_headers, refusal, tunnel_header};
 use super::gateways::Gateways;
 use super::local::wait_for_identity;
@@ -40,8 +41,8 @@ pub struct RemoteRequest<'a> {
     pub key: &'a RemoteKey,
     /// The server must authenticate as one of them.
     pub expected: &'a BTreeSet<SpiffeId>,
-    /// Pods that the other gateway should pick only if there is no other.
-    pub avoided_pods: &'a [String],
+    /// How the other gateway picks the pod.
+    pub(crate) order: &'a DialOrder,
     /// The timeout for all of it.
     pub timeout: Duration,
     /// For HTTP/2 on the connection. The path adds its own.
@@ -174,7 +175,7 @@ async fn open_through(
 ) -> Result<PeerConnection, UpstreamError> {
     let key = request.key;
     let upstream = format!("{} in {} through {}", key.service, key.cluster, gateway.name);
-    let headers = connect_headers(&tunnel_header(key, request.avoided_pods, credentials), &upstream)?;
+    let headers = connect_headers(&tunnel_header(key, request.order, credentials), &upstream)?;
     let requested_at = Instant::now();
     let path_down_token = |path: &str| (request.path_down_token)(&gateway.name, path, requested_at);
     let tunnel = gateways.open(gateway, &key.authority(), headers, timeout).await?;

@@ -77,13 +77,13 @@ pub struct DirectPool {
     pool: ServerPool<DirectKey>,
     /// Whether servers negotiated HTTP/2 over TLS, and when.
     negotiated: Mutex<HashMap<DirectKey, (UpstreamProtocol, Instant)>>,
-    connector: OriginConnector,
+    connector: Arc<OriginConnector>,
 }
 
 impl DirectPool {
     /// An empty pool.
     pub fn new(connector: OriginConnector) -> Self {
-        Self { pool: ServerPool::new(), negotiated: Mutex::default(), connector }
+        Self { pool: ServerPool::new(), negotiated: Mutex::default(), connector: Arc::new(connector) }
     }
 
     /// Opens connections.
@@ -97,7 +97,7 @@ impl DirectPool {
         head: &request::Parts,
         mut protocol: UpstreamProtocol,
         target: &DialTarget<'_>,
-        view: &View,
+        view: &Arc<View>,
     ) -> Result<(Connection, Option<Negotiation>), UpstreamError> {
         let key = key_of(target, view);
         let mut opened = None;
@@ -106,17 +106,34 @@ impl DirectPool {
             (protocol, opened) = Box::pin(self.negotiate(&key, target, view)).await?;
             negotiation = Some(Negotiation(Box::new(key.clone())));
         }
-        let dial = || async move {
-            let alpn = if protocol == UpstreamProtocol::Http2 { HTTP2 } else { HTTP1 };
-            match opened {
-                Some(io) => Ok(*io),
-                None => origin::connect(&self.connector, view, &DialTarget { alpn, ..*target }).await,
-            }
-        };
+        let alpn = if protocol == UpstreamProtocol::Http2 { HTTP2 } else { HTTP1 };
+        let dial = || self.dial(opened.take(), &DialTarget { alpn, ..*target }, view);
         let kind = Kind::of(protocol, &head.uri, &head.headers, &head.extensions);
         let scheme = if key.tls.is_some() { Scheme::HTTPS } else { Scheme::HTTP };
         let connection = self.pool.get(key, kind, scheme, &target.policy.pool, dial).await;
         Ok((connection.inspect_err(|_| self.forget(negotiation.take()))?, negotiation))
+    }
+
+    /// Returns the connection that is `opened` already, or opens one. The dial may outlive its request.
+    fn dial(
+        &self,
+        opened: Option<Box<OriginIo>>,
+        target: &DialTarget<'_>,
+        view: &Arc<View>,
+    ) -> impl Future<Output = Result<OriginIo, UpstreamError>> + use<> {
+        let DialTarget { address, source, dialled, timeout, alpn, .. } = *target;
+        let host = target.host.to_owned();
+        let policy = Arc::clone(target.policy);
+        let connector = Arc::clone(&self.connector);
+        let view = Arc::clone(view);
+
+        async move {
+            let target = DialTarget { address, host: &host, policy: &policy, source, dialled, timeout, alpn };
+            match opened {
+                Some(io) => Ok(*io),
+                None => origin::connect(&connector, &view, &target).await,
+            }
+        }
     }
 
     /// The protocol of the server's last handshake, or that of a new connection, which is then returned too.

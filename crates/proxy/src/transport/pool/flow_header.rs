@@ -5,6 +5,7 @@ use http::{HeaderMap, HeaderName, HeaderValue};
 use identity::Credentials;
 use mesh::model::Denial;
 
+use super::DialOrder;
 use crate::error::UpstreamError;
 use crate::hbone::ResponseError;
 use crate::http::body::chain;
@@ -19,9 +20,9 @@ pub(super) fn accepted(headers: &HeaderMap) -> Accepted {
     }
 }
 
-pub(super) fn tunnel_header(key: &RemoteKey, avoided_pods: &[String], credentials: &Credentials) -> Header {
+pub(super) fn tunnel_header(key: &RemoteKey, order: &DialOrder, credentials: &Credentials) -> Header {
     let mut bytes = 0;
-    let fitting = avoided_pods.iter().take_while(|pod| {
+    let fitting = order.avoided_pods.iter().take_while(|pod| {
         bytes += pod.len() + 3;
         bytes <= api::TUNNEL_HEADER_MAX / 2
     });

@@ -12,7 +12,7 @@ use futures_util::future::join_all;
 use http::{HeaderName, HeaderValue};
 use identity::{Credentials, KeyedSemaphore, PeerPolicy};
 use mesh::model::{ClusterName, LocalGateway, ServiceName, View};
-use mesh::transport::Grade;
+use mesh::transport::{RemoteCall, Traffic};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
@@ -22,7 +22,7 @@ use super::gateway_failures::GatewayFailures;
 use super::local::{self, LocalKey};
 use super::reported_paths::{ClusterLinks, UsablePaths};
 use super::tunnel_lease::{GatewayConnection, TunnelLease};
-use super::{Lease, Policy, Pool};
+use super::{Lease, Pool, PoolRequest};
 use crate::doubts::{DoubtTable, Subject};
 use crate::error::UpstreamError;
 use crate::hbone::{Connecting, H2Client, H2Io, Settings};
@@ -39,8 +39,6 @@ use crate::transport::tunnel::EventDecoder;
 pub const PATHS: &str = "/isthmus/paths";
 /// The most connections to one service that move at once: 1,600 a second over a round trip of 40 ms.
 const MOVING_MAX: usize = 64;
-
-const POLICY: Policy = Policy { per_worker: false, ..Policy::SHARED };
 
 /// The newest view.
 pub type CurrentView = Arc<dyn Fn() -> Arc<View> + Send + Sync>;
@@ -86,7 +84,7 @@ impl Gateways {
     /// No connection is made before one is needed. `on_path_event` gets the gateway's name and the event.
     pub fn new(credentials: Credentials, dialer: Dialer, view: CurrentView, on_path_event: OnPathEvent) -> Self {
         Self {
-            pool: Pool::new(POLICY),
+            pool: Pool::for_all_workers(),
             health: HealthTable::default(),
             doubts: DoubtTable::default(),
             failures: GatewayFailures::default(),
@@ -134,9 +132,10 @@ impl Gateways {
         })
     }
 
-    /// The grade of the worst link to a cluster, which decides what traffic may share inner connections.
-    pub fn grade(&self, cluster: &ClusterName) -> Grade {
-        self.links.grade(cluster.as_str())
+    /// What a call to `pods` pods of a cluster needs of a pool, over the links that the gateways report.
+    pub(crate) fn demand(&self, cluster: &ClusterName, traffic: Traffic, pods: usize) -> RemoteCall {
+        let round_trip = self.round_trip(cluster).unwrap_or_default();
+        RemoteCall { traffic, grade: self.links.grade(cluster.as_str()), round_trip, pods }
     }
 
     /// The shortest round trip that the connected gateways report for a cluster.
@@ -204,8 +203,8 @@ impl Gateways {
         gateway: &Arc<LocalGateway>,
         timeout: Duration,
     ) -> Result<Lease<GatewayConnection>, UpstreamError> {
-        let dial = || Arc::clone(self).dial_watched(Arc::clone(gateway), timeout);
-        self.pool.get_outliving(&gateway.hbone_address, POLICY, &[], dial).await
+        let dial = |_| Arc::clone(self).dial_watched(Arc::clone(gateway), timeout);
+        self.pool.get(&gateway.hbone_address, &PoolRequest::local(None, None), dial).await
     }
 
     async fn dial_watched(

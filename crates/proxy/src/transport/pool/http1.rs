@@ -12,8 +12,8 @@ use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::SemaphorePermit;
 
+use super::aging::idle_of;
 use super::idle_budget;
-use super::policy::idle_of;
 use crate::error::UpstreamError;
 use crate::http::body::{Body, chain};
 use crate::http::framing;

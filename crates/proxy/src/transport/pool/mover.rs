@@ -13,6 +13,7 @@ use tokio::io::AsyncWriteExt;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
+use super::DialOrder;
 use super::flow_header::{accepted, connect_headers, refusal, tunnel_header};
 use super::gateways::{Gateways, Tunnel};
 use super::tunnel_lease::{TunnelHold, TunnelLease};
@@ -205,7 +206,7 @@ impl Mover {
             is_move: true,
             pod: self.pod.clone(),
             group: None,
-            ..tunnel_header(&self.servers, &[], &self.gateways.credentials)
+            ..tunnel_header(&self.servers, &DialOrder::default(), &self.gateways.credentials)
         };
         let headers = connect_headers(&header, &upstream)?;
         let requested_at = Instant::now();

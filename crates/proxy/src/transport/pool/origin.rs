@@ -40,7 +40,7 @@ pub struct DialTarget<'a> {
     /// How long it may take.
     pub timeout: Duration,
     /// Protocols to offer when TLS is originated.
-    pub alpn: &'a [&'a [u8]],
+    pub alpn: &'static [&'static [u8]],
 }
 
 /// A connection to a server.

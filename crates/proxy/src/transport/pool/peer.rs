@@ -43,8 +43,8 @@ pub struct PeerConnection {
     pub(crate) server: PerView<Option<mesh::model::ServiceName>, Arc<Server>>,
     /// Whether the peer has answered a request that introduced this proxy's workload.
     introduced: AtomicBool,
-    /// When the peer last accepted a flow.
-    accepted_flow_at: Mutex<Option<Instant>>,
+    /// When the peer last accepted a flow, or the connection itself.
+    answered_at: Mutex<Instant>,
     /// How long the handshake took.
     round_trip: Duration,
     /// The underlying flow, through a local gateway.
@@ -91,6 +91,10 @@ impl Pooled for PeerConnection {
     fn usable_until(&self) -> Option<Instant> {
         self.hold.as_ref()?.usable_until()
     }
+
+    fn set_pings(&self, pings: Option<Pings>) {
+        self.client.state.liveness.set_pings(pings);
+    }
 }
 
 impl PeerConnection {
@@ -109,7 +113,7 @@ impl PeerConnection {
             endpoint: String::new(),
             server: PerView::default(),
             introduced: AtomicBool::new(false),
-            accepted_flow_at: Mutex::default(),
+            answered_at: Mutex::new(Instant::now()),
             round_trip: settings.round_trip,
             hold: None,
             has_better_route: None,
@@ -184,13 +188,12 @@ impl PeerConnection {
     }
 
     pub(crate) fn note_accepted_flow(&self) {
-        *self.accepted_flow_at.lock() = Some(Instant::now());
+        *self.answered_at.lock() = Instant::now();
     }
 
-    /// Whether the peer has accepted a flow within the last round trip. That shows that the connection is alive as
-    /// reliably as a new handshake would.
+    /// Whether the peer has answered the handshake or accepted a flow within the last round trip.
     pub(crate) fn has_just_answered(&self) -> bool {
-        self.accepted_flow_at.lock().is_some_and(|at| at.elapsed() < self.round_trip)
+        self.answered_at.lock().elapsed() < self.round_trip
     }
 
     /// Whether a peer in another cluster has been silent.

@@ -83,21 +83,27 @@ impl PlainPool {
         }
     }
 
-    async fn open(&self, address: AppTarget) -> Result<Socket, UpstreamError> {
-        self.connect(address).await.map_err(|error| UpstreamError::connect(format!("{address}: {error}")))
+    fn open(&self, address: AppTarget) -> impl Future<Output = Result<Socket, UpstreamError>> + use<> {
+        let connecting = self.connect(address);
+        async move { connecting.await.map_err(|error| UpstreamError::connect(format!("{address}: {error}"))) }
     }
 
     /// A connection outside the pool.
-    pub async fn connect(&self, AppTarget { address, source }: AppTarget) -> io::Result<Socket> {
-        let connect = async |address| {
-            tokio::time::timeout(self.connect_timeout, self.dialer.connect_from(source, address)).await?
-        };
-        let stream = match (connect(address).await, self.pod.and_then(|pod| in_other_family(address, pod))) {
-            (Err(error), Some(other)) if error.kind() == io::ErrorKind::ConnectionRefused => connect(other).await?,
-            (connected, _) => connected?,
-        };
-        let _ = stream.set_nodelay(true);
-        Ok(Socket::dialled(stream))
+    pub fn connect(
+        &self,
+        AppTarget { address, source }: AppTarget,
+    ) -> impl Future<Output = io::Result<Socket>> + use<> {
+        let Self { dialer, connect_timeout, pod, .. } = *self;
+        async move {
+            let connect =
+                async |address| tokio::time::timeout(connect_timeout, dialer.connect_from(source, address)).await?;
+            let stream = match (connect(address).await, pod.and_then(|pod| in_other_family(address, pod))) {
+                (Err(error), Some(other)) if error.kind() == io::ErrorKind::ConnectionRefused => connect(other).await?,
+                (connected, _) => connected?,
+            };
+            let _ = stream.set_nodelay(true);
+            Ok(Socket::dialled(stream))
+        }
     }
 
     /// Closes unused connections; called every few seconds.

@@ -10,7 +10,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use super::connection::{Connection, UpstreamProtocol};
 use super::http1::Http1Pool;
 use super::peer::PeerConnection;
-use super::{Policy, Pool};
+use super::{Pool, PoolRequest};
 use crate::error::UpstreamError;
 use crate::http::{head_size, target};
 use crate::http2::Pings;
@@ -45,7 +45,7 @@ pub(super) struct ServerPool<K> {
 
 impl<K: Clone + Eq + Hash + Send + Sync + 'static> ServerPool<K> {
     pub(super) fn new() -> Self {
-        Self { http1: Http1Pool::default(), http2: Pool::new(Policy::SHARED) }
+        Self { http1: Http1Pool::default(), http2: Pool::per_worker() }
     }
 
     /// A pooled connection, or one that `dial` opens.
@@ -55,10 +55,10 @@ impl<K: Clone + Eq + Hash + Send + Sync + 'static> ServerPool<K> {
         kind: Kind,
         scheme: Scheme,
         limits: &ConnectionPool,
-        dial: impl FnOnce() -> F + Send,
+        mut dial: impl FnMut() -> F + Send,
     ) -> Result<Connection, UpstreamError>
     where
-        F: Future<Output = Result<T, UpstreamError>> + Send,
+        F: Future<Output = Result<T, UpstreamError>> + Send + 'static,
         T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {
         match kind {
@@ -66,9 +66,11 @@ impl<K: Clone + Eq + Hash + Send + Sync + 'static> ServerPool<K> {
             Kind::Unpooled => Ok(Connection::Unpooled(Some(Box::new(Box::pin(dial()).await?)))),
             Kind::Http2 { large_heads } => {
                 let pings = limits.http2_keep_alive.map(Pings::from);
-                let dial = || async { PeerConnection::unmeshed(dial().await?, pings).await };
-                let lease =
-                    self.http2.get_with_policy(&(key, large_heads), Policy::SHARED.within(limits), dial).await?;
+                let dial = |_| {
+                    let dialling = dial();
+                    async move { PeerConnection::unmeshed(dialling.await?, pings).await }
+                };
+                let lease = self.http2.get(&(key, large_heads), &PoolRequest::local(Some(limits), pings), dial).await?;
                 Ok(Connection::Http2(lease, scheme))
             }
         }

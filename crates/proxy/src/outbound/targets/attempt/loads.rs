@@ -11,7 +11,7 @@ use crate::outbound::remote::group::{Pod, RemoteGroup};
 use crate::outbound::target_key::TargetKey;
 use crate::outbound::targets::judge::Judge;
 use crate::outbound::targets::spillover::Verdicts as _;
-use crate::transport::pool::PodChoice;
+use crate::transport::pool::{DialOrder, PodChoice};
 
 impl Attempts<'_> {
     /// A group is as usable as its best pod.
@@ -73,11 +73,12 @@ impl Attempts<'_> {
         let best = best_pod(pods, known.count(target.pods(), now));
         // No request would find the pods that replace the ejected ones.
         if best.condition.is_ejected()
-            && let Some(avoided) = known.begin_search(now)
+            && let Some(avoided_pods) = known.begin_search(now)
         {
             let pods = PodChoice { count: target.pods(), shunned: &ShunnedPods::default(), pick: None };
             let servers = RemoteServers { key, group: &group, expected, pods, timeout: self.decision.connect_timeout };
-            telemetry::spawn(self.engine.remote_dialer.open(&servers, avoided, Default::default()));
+            let order = DialOrder { avoided_pods, is_pooled: false };
+            telemetry::spawn(self.engine.remote_dialer.open(&servers, order, Default::default()));
         }
         Some((*group.health.lock(), best))
     }
