@@ -45,6 +45,9 @@ pub struct Header {
     /// The source gateway sends this to the relay, and the relay sends it to the gateway that it names (ADR 36).
     #[prost(message, optional, tag = "15")]
     pub relay_to: ::core::option::Option<RelayTarget>,
+    /// The client keeps the connection open between its calls, so that an open stream says nothing about the pod's load.
+    #[prost(bool, tag = "16")]
+    pub is_pooled: bool,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RelayTarget {

@@ -277,7 +277,7 @@ async fn admit(
     }
     // The decision has checked that the source belongs to the peer's cluster.
     let share = context.inbound_links.admit(&cluster.name, &parsed.request.source)?;
-    let candidates = context.endpoints.order(candidates, &parsed.header.avoided_pods, Instant::now());
+    let pods = context.endpoints.order(candidates, &parsed.header, Instant::now());
     let in_use = |candidate: &EndpointCandidate| PodInUse {
         cluster: cluster.name.clone(),
         service: parsed.request.service.clone(),
@@ -289,12 +289,12 @@ async fn admit(
     let denial = move |view: &View| mesh::transport::withdrawn_export(view, &of_peer, &request);
     let withdrawn = until_withdrawn(context.view.clone(), context.export_changes.clone(), denial);
     if parsed.request.mode == TunnelMode::Unmeshed {
-        let unmeshed_flow = unmeshed::select_pod(context, &view, &parsed.request, candidates).await?;
+        let unmeshed_flow = unmeshed::select_pod(context, &view, &parsed.request, &pods).await?;
         let pod = in_use(&unmeshed_flow.candidate);
         return Ok(Admitted::Unmeshed(Box::new(unmeshed_flow), withdrawn, pod, share));
     }
     let claim = if parsed.request.is_move { Some(read_claim(io).await?) } else { None };
-    let mut connected = dial(context, candidates).await?;
+    let mut connected = dial(context, &pods).await?;
     if let Some(claim) = claim {
         connected.send_first(claim.as_bytes()).await?;
     }

@@ -5,12 +5,12 @@ use std::time::Instant;
 use mesh::model::Denial;
 use mesh::timers::{OVERDUE_MIN, POD_DIAL_TIMEOUT};
 use mesh::transport::EndpointCandidate;
-use proxy::transport::health::LoadGuard;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use crate::flows::context::Context;
+use crate::flows::endpoints::{OrderedPods, StreamLoad};
 use crate::tunnel::happy_eyeballs::race;
 
 /// How many endpoints are tried for one stream.
@@ -22,7 +22,7 @@ pub(super) struct ConnectedEndpoint {
     pub(super) stream: TcpStream,
     /// The flow consists of capsules.
     pub(super) has_datagrams: bool,
-    pub(super) active_stream: LoadGuard,
+    pub(super) active_stream: StreamLoad,
     /// Bytes of the flow that it got before the flow was accepted.
     pub(super) sent: usize,
 }
@@ -36,24 +36,24 @@ impl ConnectedEndpoint {
 }
 
 /// Connects to the first endpoint. If that one fails or its answer is overdue, the next is dialled too.
-pub(super) async fn dial(
-    context: &Context,
-    mut candidates: Vec<EndpointCandidate>,
-) -> Result<ConnectedEndpoint, (Denial, String)> {
-    candidates.truncate(DIAL_ATTEMPTS);
-    let attempts = Vec::from_iter(candidates.iter().map(|candidate| dial_one(context, candidate)));
+pub(super) async fn dial(context: &Context, pods: &OrderedPods) -> Result<ConnectedEndpoint, (Denial, String)> {
+    let attempts = Vec::from_iter(pods.candidates.iter().take(DIAL_ATTEMPTS).map(|it| dial_one(context, pods, it)));
     let connected = race(attempts.into_iter(), OVERDUE_MIN).await.map_err(|mut errors| {
         errors.pop().map_or((Denial::NoEndpoint, String::new()), |last| (Denial::EndpointUnreachable, last))
     })?;
 
-    for overtaken in candidates.iter().take_while(|it| it.address != connected.candidate.address) {
+    for overtaken in pods.candidates.iter().take_while(|it| it.address != connected.candidate.address) {
         context.endpoints.record_failure(overtaken.address, Instant::now());
     }
     Ok(connected)
 }
 
-async fn dial_one(context: &Context, candidate: &EndpointCandidate) -> Result<ConnectedEndpoint, String> {
-    let active_stream = context.endpoints.begin_stream(candidate.address);
+async fn dial_one(
+    context: &Context,
+    pods: &OrderedPods,
+    candidate: &EndpointCandidate,
+) -> Result<ConnectedEndpoint, String> {
+    let active_stream = context.endpoints.begin_stream(pods, candidate.address);
     let why = match timeout(POD_DIAL_TIMEOUT, (context.dial)(candidate.address)).await {
         Ok(Ok(stream)) => {
             let candidate = candidate.clone();

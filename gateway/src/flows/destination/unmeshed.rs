@@ -9,11 +9,11 @@ use proxy::inbound::Inbound;
 use proxy::io::when_woken::when_woken;
 use proxy::policy::open_flow::UntilDenied;
 use proxy::records::access::unmeshed;
-use proxy::transport::health::LoadGuard;
 
 use super::connect::dial;
 use super::reply::write_reply;
 use crate::flows::context::Context;
+use crate::flows::endpoints::{OrderedPods, StreamLoad};
 use crate::flows::header;
 use crate::records::flow_record::FlowRecord;
 use crate::tunnel::stream::TunnelIo;
@@ -22,7 +22,7 @@ use crate::tunnel::stream::TunnelIo;
 pub(super) struct UnmeshedFlow {
     pub(super) candidate: EndpointCandidate,
     engine: Inbound,
-    _active_stream: LoadGuard,
+    _active_stream: StreamLoad,
 }
 
 /// Selects a pod of the ordered candidates, and its engine. For HTTP ports the pod must accept a connection first, so that another one can be
@@ -33,20 +33,20 @@ pub(super) async fn select_pod(
     context: &Context,
     view: &View,
     request: &TunnelRequest,
-    candidates: Vec<EndpointCandidate>,
+    pods: &OrderedPods,
 ) -> Result<UnmeshedFlow, (Denial, String)> {
+    let candidates = &pods.candidates;
     let service = view.services.get(&request.service);
     let protocol = service.and_then(|service| service.port(request.port));
     let has_unprobed_choice = candidates.len() > 1 && service.is_some_and(|service| service.is_exported_host());
-    let is_in_doubt =
-        !request.udp && (has_unprobed_choice || context.endpoints.has_failed(&candidates, Instant::now()));
+    let is_in_doubt = !request.udp && (has_unprobed_choice || context.endpoints.has_failed(candidates, Instant::now()));
 
     let (candidate, active_stream) = if is_in_doubt || protocol.is_some_and(|port| port.protocol.is_http()) {
-        let connected = dial(context, candidates).await?;
+        let connected = dial(context, pods).await?;
         (connected.candidate, connected.active_stream)
     } else {
-        let candidate = candidates.into_iter().next().ok_or((Denial::NoEndpoint, String::new()))?;
-        let active_stream = context.endpoints.begin_stream(candidate.address);
+        let candidate = candidates.first().cloned().ok_or((Denial::NoEndpoint, String::new()))?;
+        let active_stream = context.endpoints.begin_stream(pods, candidate.address);
         (candidate, active_stream)
     };
     let engine = context.unmeshed_servers.engine(&request.service, &candidate).await?;

@@ -47,6 +47,7 @@ pub(super) fn tunnel_header(key: &RemoteKey, order: &DialOrder, credentials: &Cr
         watch_pods: false,
         is_move: false,
         relay_to: None,
+        is_pooled: order.is_pooled,
     }
 }
 
