@@ -29,7 +29,7 @@ declare -A groups=(
   [arm64]="aarch64-linux-gnu-gcc aarch64-unknown-linux-gnu dpkg-shlibdeps helm kind qemu-aarch64"
   [training]="curl h2load ip nft nginx openssl wrk"
   [builder]="training aarch64-linux-gnu-gcc cc python3"
-  [benchmarks]="training dig dnsperf etcd ethtool go haproxy iperf3 kube-apiserver perf python-packages sysctl tcpdump unbound valgrind"
+  [benchmarks]="training dig dnsperf etcd ethtool go haproxy iperf3 kube-apiserver perf postgresql python-packages redis-server setpriv sysctl tcpdump unbound valgrind"
 )
 
 # Programs, and the Debian packages that have them.

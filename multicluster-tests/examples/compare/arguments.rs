@@ -53,8 +53,8 @@ pub(crate) struct Arguments {
     #[arg(long)]
     pub(crate) profile: bool,
     /// Build only the sidecar and the gateway, optimised and incrementally, and take the other programs from the dev
-    /// build. For `pair`, `wan`, `distance`, `unmeshed`, `zones`, `long`, `ingress`, `incidents`, `stalls` and `instructions`; the figures are not for
-    /// publication.
+    /// build. For `pair`, `wan`, `distance`, `databases`, `unmeshed`, `zones`, `long`, `ingress`, `incidents`, `stalls` and
+    /// `instructions`; the figures are not for publication.
     #[arg(long, conflicts_with = "write_docs")]
     pub(crate) quick: bool,
     /// Build the sidecar and the gateway as they are published, with link-time and profile-guided optimisation.
@@ -89,7 +89,9 @@ pub(crate) enum Part {
     Wan,
     /// Two clusters, 2 to 240 ms apart: responses and uploads of all sizes, beside Envoy over CUBIC and over BBR.
     Distance,
-    /// The same two without delay or limit, beside quinn alone too.
+    /// Pools of connections to PostgreSQL and Redis, WebSockets and gRPC streams, between clusters 2 to 80 ms apart.
+    Databases,
+    /// Two clusters without delay or limit, beside quinn alone too.
     Fast,
     /// Calls between two pods without sidecars in those clusters, beside two Envoys with mutual TLS.
     Unmeshed,
@@ -123,6 +125,7 @@ impl Part {
             Self::Pair => "pair",
             Self::Wan => "wan",
             Self::Distance => "distance",
+            Self::Databases => "databases",
             Self::Fast => "fast",
             Self::Unmeshed => "unmeshed",
             Self::Zones => "zones",
@@ -146,6 +149,7 @@ impl Part {
             Self::Pair
                 | Self::Wan
                 | Self::Distance
+                | Self::Databases
                 | Self::Unmeshed
                 | Self::Zones
                 | Self::Long

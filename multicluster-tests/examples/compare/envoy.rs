@@ -20,6 +20,8 @@ pub(crate) struct Hop {
     is_traced: bool,
     /// The relayed connections are streams of HTTP/2, as between our sidecars.
     is_tunnelled: bool,
+    /// Both let requests upgrade to WebSockets.
+    has_websockets: bool,
 }
 
 pub(crate) const HTTP1: Hop = Hop {
@@ -30,6 +32,7 @@ pub(crate) const HTTP1: Hop = Hop {
     is_guarded: false,
     is_traced: false,
     is_tunnelled: false,
+    has_websockets: false,
 };
 pub(crate) const HTTP1_OVER_HTTP2: Hop =
     Hop { name: "Envoy over HTTP/2", client_port: 8002, http2: Some([true, false]), ..HTTP1 };
@@ -56,6 +59,15 @@ pub(crate) const SERVER: u16 = HTTP1.client_port + SERVER_OFFSET;
 pub(crate) const GATEWAY: u16 = 15443;
 
 impl Hop {
+    /// The same way, from another port of the client's Envoy to another port of the application.
+    pub(crate) const fn between(self, client_port: u16, app_port: u16) -> Self {
+        Self { client_port, app_port, ..self }
+    }
+
+    pub(crate) const fn with_websockets(self) -> Self {
+        Self { has_websockets: true, ..self }
+    }
+
     /// Where the client's Envoy listens for the server of the other cluster.
     pub(crate) const fn far_port(&self) -> u16 {
         self.client_port + 100
@@ -141,6 +153,10 @@ fn filter(hop: &Hop, cluster: &str, is_server: bool) -> Value {
         let log = typed("access_loggers.stream.v3.StdoutAccessLog", json!({}));
         filter["typed_config"]["access_log"] = json!([{"name": "log", "typed_config": log}]);
     }
+    if hop.has_websockets {
+        filter["typed_config"]["upgrade_configs"] = json!([{"upgrade_type": "websocket"}]);
+        filter["typed_config"]["http2_protocol_options"] = json!({"allow_connect": true});
+    }
     if hop.is_traced {
         let config = json!({
             "@type": "type.googleapis.com/envoy.config.trace.v3.OpenTelemetryConfig",
@@ -202,11 +218,19 @@ pub(crate) fn local(port: u16) -> SocketAddr {
     (Ipv4Addr::LOCALHOST, port).into()
 }
 
-/// The client's.
-pub(crate) fn client(certificates: &Certificates, near: Ipv4Addr, gateway: Ipv4Addr, collector: SocketAddr) -> Value {
+/// The client's. Here and below, `more` are further hops to the other cluster.
+pub(crate) fn client(
+    certificates: &Certificates,
+    near: Ipv4Addr,
+    gateway: Ipv4Addr,
+    collector: SocketAddr,
+    more: &[Hop],
+) -> Value {
     let (mut listeners, mut clusters) = (Vec::new(), vec![cluster("collector", collector, None)]);
     let nearby = HOPS.iter().map(|hop| (hop, hop.client_port, (near, hop.client_port + SERVER_OFFSET)));
-    for (hop, port, next) in nearby.chain(FAR_HOPS.iter().map(|hop| (hop, hop.far_port(), (gateway, GATEWAY)))) {
+    for (hop, port, next) in
+        nearby.chain(FAR_HOPS.iter().chain(more).map(|hop| (hop, hop.far_port(), (gateway, GATEWAY))))
+    {
         let name = port.to_string();
         listeners.push(listener(&name, local(port), filter(hop, &name, false), None));
         clusters.push(speaking(
@@ -218,11 +242,11 @@ pub(crate) fn client(certificates: &Certificates, near: Ipv4Addr, gateway: Ipv4A
 }
 
 /// A server's.
-pub(crate) fn server(certificates: &Certificates, collector: SocketAddr) -> Value {
+pub(crate) fn server(certificates: &Certificates, collector: SocketAddr, more: &[Hop]) -> Value {
     let context = json!({"common_tls_context": tls(certificates), "require_client_certificate": true});
     let downstream = typed("transport_sockets.tls.v3.DownstreamTlsContext", context);
     let (mut listeners, mut clusters) = (Vec::new(), vec![cluster("collector", collector, None)]);
-    for hop in &HOPS {
+    for hop in HOPS.iter().chain(more) {
         let (name, own) = (hop.client_port.to_string(), everywhere(hop.client_port + SERVER_OFFSET));
         listeners.push(listener(&name, own, filter(hop, &name, true), Some(downstream.clone())));
         clusters.push(speaking(hop.http2.is_some_and(|[_, to_app]| to_app), cluster(&name, local(hop.app_port), None)));
@@ -243,9 +267,11 @@ pub(crate) fn ingress(certificates: &Certificates, [own, backend]: [SocketAddr; 
 }
 
 /// The gateway's.
-pub(crate) fn gateway(far: Ipv4Addr) -> Value {
-    let passing = by_sni(everywhere(GATEWAY), &FAR_HOPS.map(|hop| hop.sni()));
-    let clusters = FAR_HOPS.map(|hop| cluster(&hop.sni(), (far, hop.client_port + SERVER_OFFSET).into(), None));
+pub(crate) fn gateway(far: Ipv4Addr, more: &[Hop]) -> Value {
+    let hops = || FAR_HOPS.iter().chain(more);
+    let passing = by_sni(everywhere(GATEWAY), &Vec::from_iter(hops().map(Hop::sni)));
+    let clusters =
+        Vec::from_iter(hops().map(|hop| cluster(&hop.sni(), (far, hop.client_port + SERVER_OFFSET).into(), None)));
     json!({"listeners": [passing], "clusters": clusters})
 }
 

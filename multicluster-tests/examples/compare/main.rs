@@ -5,6 +5,7 @@
 mod agent_load;
 mod api_server;
 mod arguments;
+mod databases;
 mod delayed_links;
 mod distance;
 mod dns_shim;
@@ -111,6 +112,7 @@ fn measure_on_common_fleet(part: Part, arguments: &Arguments) {
             Part::Pair => pair::measure(&EnvoySetup::new(scenario, arguments).await, arguments).await,
             Part::Wan => wan_link::measure(&EnvoySetup::new(scenario, arguments).await, arguments).await,
             Part::Distance => distance::measure(&EnvoySetup::new(scenario, arguments).await, arguments).await,
+            Part::Databases => databases::measure(scenario, arguments).await,
             Part::Fast => fast_link::measure(&EnvoySetup::new(scenario, arguments).await, arguments).await,
             Part::Unmeshed => unmeshed::measure(scenario, arguments).await,
             Part::Zones => delayed_links::measure_zones(&EnvoySetup::new(scenario, arguments).await, arguments).await,

@@ -27,6 +27,15 @@ pub(crate) struct Latencies {
 }
 
 impl Latencies {
+    /// `None` stands for a request that has failed. At least one must have succeeded.
+    pub(crate) fn of(all: impl IntoIterator<Item = Option<Duration>>) -> Self {
+        let all = Vec::from_iter(all);
+        let mut took: Vec<f64> = all.iter().flatten().map(|took| took.as_secs_f64() * 1e3).collect();
+        assert!(!took.is_empty(), "no request succeeded");
+        took.sort_by(f64::total_cmp);
+        Self { failed: (all.len() - took.len()) as f64, took }
+    }
+
     pub(crate) fn requests(&self) -> f64 {
         self.took.len() as f64
     }
@@ -45,11 +54,7 @@ pub(crate) async fn run(scenario: &Scenario, (from, authority): (&str, &str), sc
     let (cluster, pod) = scenario.fleet.pod(from).expect("a pod");
     let namespace = format!("{}/{}", cluster.name, pod.name);
     let request = format!("GET / HTTP/1.1\r\nhost: {authority}\r\n\r\n");
-    let all = run_in_namespace(&scenario.fleet, &namespace, async || send_all(address, &request, &schedule));
-    let mut took: Vec<f64> = all.iter().flatten().map(|took| took.as_secs_f64() * 1e3).collect();
-    assert!(!took.is_empty(), "no request to {authority} succeeded");
-    took.sort_by(f64::total_cmp);
-    Latencies { failed: (all.len() - took.len()) as f64, took }
+    Latencies::of(run_in_namespace(&scenario.fleet, &namespace, async || send_all(address, &request, &schedule)))
 }
 
 /// One thread for each connection: their timers are finer than those of an asynchronous runtime.

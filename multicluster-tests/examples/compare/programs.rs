@@ -22,8 +22,10 @@ pub(crate) fn build_for(arguments: &Arguments) -> PathBuf {
         return build_only(&["isthmus-gateway", "isthmus-agent"], "release");
     }
     // These parts measure only the proxies, so the other programs need no optimisation.
-    if matches!(arguments.parts[..], [Part::Instructions | Part::Incidents | Part::Distance | Part::Stalls])
-        && !arguments.published
+    if matches!(
+        arguments.parts[..],
+        [Part::Instructions | Part::Incidents | Part::Distance | Part::Databases | Part::Stalls]
+    ) && !arguments.published
     {
         return build_only(&PROXIES, "release");
     }

@@ -80,6 +80,11 @@ pub(crate) fn prepare(arguments: &Arguments) {
     if arguments.parts.contains(&Part::Fast) && arguments.needs_peers() {
         require_tool("ethtool");
     }
+    if arguments.parts.contains(&Part::Databases) {
+        multicluster_tests::require_postgresql();
+        require_tool("redis-server");
+        require_tool("setpriv");
+    }
     if arguments.parts.contains(&Part::Wan) {
         require_tool("iperf3");
     }
@@ -148,7 +153,8 @@ clusters:
       - {{name: collector, mesh: false, ports: [{{name: http, port: 4318, protocol: http}}]}}
 "
     );
-    let west = format!("  - name: west\n    workloads:\n      - {{name: far, export: true, {app}}}\n");
+    let far = if part == Part::Databases { super::databases::servers::workload(files) } else { app.clone() };
+    let west = format!("  - name: west\n    workloads:\n      - {{name: far, export: true, {far}}}\n");
     let others = format!(
         "      - {{name: guarded, labels: {{app: guarded}}, {app}}}
       - {{name: plain, {app}}}
@@ -156,7 +162,7 @@ clusters:
       - {{name: eother, mesh: false}}
       - {{name: enear, mesh: false, {app}}}
 {west}      - {{name: egateway, mesh: false}}
-      - {{name: efar, mesh: false, {app}}}
+      - {{name: efar, mesh: false, {far}}}
 "
     );
 
@@ -177,7 +183,7 @@ clusters:
             let wide = format!("      - {{name: wide, export: true, replicas: 16, {app}}}\n");
             format!("{pair}{envoys}{others}{envoys}{wide}wan: [{{between: [east, west], delay: 1ms}}]\n")
         }
-        Part::Wan | Part::Long => pair + &others + "wan: [{between: [east, west], delay: 40ms}]\n",
+        Part::Wan | Part::Long | Part::Databases => pair + &others + "wan: [{between: [east, west], delay: 40ms}]\n",
         _ => pair + &others,
     }
 }
@@ -229,12 +235,17 @@ pub(crate) async fn admit_all_forwarding(scenario: &Scenario, clusters: &[&str])
 
 impl<'a> EnvoySetup<'a> {
     pub(crate) async fn new(scenario: &'a Scenario, arguments: &Arguments) -> Self {
-        Self::with_next_hop(scenario, arguments, "east/enear").await
+        Self::with_hops(scenario, arguments, "east/enear", &[]).await
     }
 
     /// Starts the Envoys, and waits until calls succeed. The client's Envoy reaches the Envoy of the pod `server`
-    /// directly, at the [client ports](envoy::Hop::client_port).
-    pub(crate) async fn with_next_hop(scenario: &'a Scenario, arguments: &Arguments, server: &str) -> Self {
+    /// directly, at the [client ports](envoy::Hop::client_port). `more` are further hops to the other cluster.
+    pub(crate) async fn with_hops(
+        scenario: &'a Scenario,
+        arguments: &Arguments,
+        server: &str,
+        more: &[envoy::Hop],
+    ) -> Self {
         let certificates = Certificates::new(&["envoy=envoy.example"]);
         let mut setup = Self { scenario, envoys: Vec::new(), certificates, workers: arguments.workers };
 
@@ -245,10 +256,10 @@ impl<'a> EnvoySetup<'a> {
         let (certificates, collector) =
             (&setup.certificates, (setup.address(tracing::COLLECTOR), tracing::PORT).into());
         let configs = [
-            ("east/eweb", envoy::client(certificates, setup.address(server), gateway, collector), None),
-            ("east/enear", envoy::server(certificates, collector), Some(near)),
-            ("west/efar", envoy::server(certificates, collector), Some(far)),
-            ("west/egateway", envoy::gateway(far), Some(gateway)),
+            ("east/eweb", envoy::client(certificates, setup.address(server), gateway, collector, more), None),
+            ("east/enear", envoy::server(certificates, collector, &[]), Some(near)),
+            ("west/efar", envoy::server(certificates, collector, more), Some(far)),
+            ("west/egateway", envoy::gateway(far, more), Some(gateway)),
         ];
 
         for (name, resources, listens) in configs.into_iter().filter(|_| arguments.needs_peers()) {
@@ -291,8 +302,9 @@ impl<'a> EnvoySetup<'a> {
         }
 
         let collector = (self.address(tracing::COLLECTOR), tracing::PORT).into();
-        let of_client = envoy::client(&self.certificates, self.address("east/enear"), self.address(gateway), collector);
-        let configs = [(gateway, envoy::gateway(self.address("west/efar"))), (client, of_client)];
+        let of_client =
+            envoy::client(&self.certificates, self.address("east/enear"), self.address(gateway), collector, &[]);
+        let configs = [(gateway, envoy::gateway(self.address("west/efar"), &[])), (client, of_client)];
         let envoys = configs.map(|(pod, resources)| KilledOnDrop(self.start(pod, &resources, self.workers)));
 
         self.answers(client, "GET", &format!("127.0.0.1:{}", envoy::FAR_PORT), "200").await;

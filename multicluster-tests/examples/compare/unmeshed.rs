@@ -42,7 +42,7 @@ spec: {rules: [{from: [{source: {serviceAccounts: [default/eother]}}]}]}
 ";
 
 pub(crate) async fn measure(scenario: &Scenario, arguments: &Arguments) -> Report {
-    let setup = &EnvoySetup::with_next_hop(scenario, arguments, SERVER).await;
+    let setup = &EnvoySetup::with_hops(scenario, arguments, SERVER, &[]).await;
     scenario.apply("east", OF_CLIENT).await;
     scenario.apply("west", OF_SERVER).await;
     setup.answers(CLIENT, "GET", &format!("{HOST}:9080"), "200").await;

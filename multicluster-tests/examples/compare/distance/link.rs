@@ -22,7 +22,7 @@ pub(crate) struct Link {
 
 impl Link {
     /// Gives the fleet's link these conditions, and a queue of one bandwidth-delay product.
-    pub(super) fn apply(&self, scenario: &Scenario) {
+    pub(crate) fn apply(&self, scenario: &Scenario) {
         let queue_kib = (f64::from(self.mbit) * 125_000.0 * self.round_trip.as_secs_f64()) as u64 / 1024;
         let conditions = [
             format!("delay={}us", self.round_trip.as_micros() / 2),
