@@ -45,16 +45,30 @@ pub fn initial_window_across_clusters(round_trip: Duration, memory_limit: u64, l
 /// The next stream window of a connection that began with `initial`. It at most halves when less is read, because a reader
 /// may pause.
 ///
-/// On a slow link, nearly the whole window of a bulk transfer waits in the queue that its connection shares. The window then
-/// shrinks faster, and below `initial`, to what the rate needs.
+/// What the link cannot carry of a bulk transfer's window waits in a gateway's queue, ahead of the other streams of its
+/// connection. A shared window therefore follows [`shared_window`], also below `initial`.
 pub fn window_for_path(initial: u32, current: u32, demand: &WindowDemand) -> u32 {
-    let needed = in_flight(demand.bytes_per_second.saturating_mul(GAIN), demand.round_trip);
     let allowed = largest_window(demand.streams);
     if demand.shares_with_bulk && demand.streams > 1 {
-        let least = in_flight(demand.bytes_per_second, SHORT_QUEUE.1).max(SHORT_QUEUE.0);
-        return needed.max(least).max(current / 4).min(allowed.max(initial));
+        return shared_window(current, demand).min(allowed.max(initial));
     }
+
+    let needed = in_flight(demand.bytes_per_second.saturating_mul(GAIN), demand.round_trip);
     needed.max(current / 2).min(allowed).max(initial)
+}
+
+/// Twice what the link carries in a round trip, so that the other streams wait for one more round trip at most. While the
+/// window itself is the limit, it doubles.
+fn shared_window(current: u32, demand: &WindowDemand) -> u32 {
+    let carried_in = |time: Duration| bytes_in(demand.bytes_per_second, time);
+    let per_round_trip = carried_in(demand.round_trip);
+    if per_round_trip >= current / 5 * 3 {
+        return current.saturating_mul(2);
+    }
+
+    let needed = per_round_trip.saturating_mul(2).max(carried_in(SHORT_QUEUE.1)).max(SHORT_QUEUE.0);
+    // A steady flow causes no changes.
+    if needed.abs_diff(current) <= current / 8 { current } else { needed.max(current / 4) }
 }
 
 /// Returns the next window of a connection that was idle, and whose readers have then read `read` bytes within half a
@@ -79,8 +93,11 @@ pub fn quic_stream_window(memory_limit: u64) -> u64 {
 
 /// The bytes of one round trip, rounded up to a power of two so that a steady flow causes no changes.
 fn in_flight(bytes_per_second: u64, round_trip: Duration) -> u32 {
-    let bytes = u128::from(bytes_per_second).saturating_mul(round_trip.as_micros()) / 1_000_000;
-    u32::try_from(bytes).ok().and_then(u32::checked_next_power_of_two).unwrap_or(u32::MAX)
+    bytes_in(bytes_per_second, round_trip).checked_next_power_of_two().unwrap_or(u32::MAX)
+}
+
+fn bytes_in(bytes_per_second: u64, time: Duration) -> u32 {
+    u32::try_from(u128::from(bytes_per_second).saturating_mul(time.as_micros()) / 1_000_000).unwrap_or(u32::MAX)
 }
 
 #[cfg(test)]
@@ -124,14 +141,23 @@ mod tests {
     }
 
     #[test]
-    fn beside_bulk_a_window_holds_only_what_the_link_carries_in_a_few_round_trips() {
-        let settled_kib = |mbit: u64, streams| {
-            let (bytes_per_second, round_trip) = (mbit * 125_000, Duration::from_millis(3));
-            let demand = WindowDemand { bytes_per_second, round_trip, streams, shares_with_bulk: true };
-            (0..2).fold(1 << 20, |window, _| window_for_path(1 << 20, window, &demand)) >> 10
+    fn beside_bulk_a_window_holds_only_what_the_link_carries_in_two_round_trips() {
+        let settled_kib = |mbit: u64, rtt_ms, streams, initial| {
+            let round_trip = Duration::from_millis(rtt_ms);
+            let next = |window: u32, _| {
+                let bytes_per_second = (u64::from(window) * 2 / 3 * 1000 / rtt_ms).min(mbit * 125_000);
+                window_for_path(
+                    initial,
+                    window,
+                    &WindowDemand { bytes_per_second, round_trip, streams, shares_with_bulk: true },
+                )
+            };
+            (0..8).fold(initial, next) >> 10
         };
-        assert_eq!([20, 50, 200, 2000].map(|mbit| settled_kib(mbit, 4)), [64, 128, 512, 4096]);
-        assert_eq!(settled_kib(20, 1), 1024, "nothing waits behind it");
+
+        assert_eq!([20, 100, 2000].map(|mbit| settled_kib(mbit, 3, 4, 1 << 20)), [64, 122, 2441]);
+        assert_eq!([64 << 10, 4 << 20].map(|initial| settled_kib(100, 80, 4, initial)), [2048, 1953]);
+        assert_eq!(settled_kib(20, 3, 1, 1 << 20), 1024, "nothing waits behind it");
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use mesh::transport::{DecayingByteCount, FlowClass, Uploads};
 use parking_lot::{Mutex, MutexGuard};
@@ -12,6 +12,10 @@ use tokio::sync::Notify;
 const WAKING_BYTES: u64 = 32 << 10;
 /// A stream's bytes count as bulk in pieces of this size, so that small requests never do, however many there are.
 const BULK_PIECE: usize = 128 << 10;
+/// The bytes of a piece come in frames of at least this size, and within this time. The queries on a database connection
+/// add up to any number of bytes too.
+const BULK_FRAME: usize = 4 << 10;
+const BULK_PIECE_TIME: Duration = Duration::from_secs(4);
 /// A stream with so many bytes is more than a message, and may have filled its window.
 const TRANSFER_BYTES: u64 = 64 << 10;
 
@@ -39,12 +43,12 @@ impl ConnectionMeter {
         if self.0.readers.fetch_add(1, Ordering::Relaxed) > 0 {
             self.0.was_shared.store(true, Ordering::Relaxed);
         }
-        StreamMeter { connection: self.clone(), is_reader: true, piece: 0, total: 0, has_ended: false }
+        StreamMeter { connection: self.clone(), is_reader: true, piece: None, total: 0, has_ended: false }
     }
 
     /// For the sending direction of one stream.
     pub(crate) fn writer(&self) -> StreamMeter {
-        StreamMeter { connection: self.clone(), is_reader: false, piece: 0, total: 0, has_ended: false }
+        StreamMeter { connection: self.clone(), is_reader: false, piece: None, total: 0, has_ended: false }
     }
 
     /// Whether no stream has transferred bulk lately, behind which a small request would wait.
@@ -109,9 +113,15 @@ pub(crate) struct StreamMeter {
     connection: ConnectionMeter,
     is_reader: bool,
     /// Bytes that do not count as bulk yet.
-    piece: usize,
+    piece: Option<Piece>,
     total: u64,
     has_ended: bool,
+}
+
+#[derive(Debug)]
+struct Piece {
+    bytes: usize,
+    began: Instant,
 }
 
 impl StreamMeter {
@@ -141,10 +151,16 @@ impl StreamMeter {
         } else if self.total >= TRANSFER_BYTES {
             self.connection.0.has_sent_bulk.store(true, Ordering::Relaxed);
         }
-        self.piece += count;
-        if self.piece >= BULK_PIECE {
-            let (now, piece) = (Instant::now(), std::mem::take(&mut self.piece));
-            self.connection.bulk().get_or_insert_with(|| DecayingByteCount::new(now)).add(now, piece);
+        if count >= BULK_FRAME {
+            self.add_to_piece(count, Instant::now());
+        }
+    }
+
+    fn add_to_piece(&mut self, count: usize, now: Instant) {
+        self.piece.take_if(|piece| now - piece.began > BULK_PIECE_TIME);
+        self.piece.get_or_insert(Piece { bytes: 0, began: now }).bytes += count;
+        if let Some(piece) = self.piece.take_if(|piece| piece.bytes >= BULK_PIECE) {
+            self.connection.bulk().get_or_insert_with(|| DecayingByteCount::new(now)).add(now, piece.bytes);
         }
     }
 }
@@ -181,6 +197,17 @@ mod tests {
             (0..1000).for_each(|_| large.add(100_000));
             assert!(!connection.is_light());
         }
+    }
+
+    #[test]
+    fn the_queries_of_a_long_lived_flow_never_add_up_to_bulk() {
+        let connection = ConnectionMeter::default();
+        let mut flow = connection.reader();
+        let start = Instant::now();
+
+        (0..100_000).for_each(|_| flow.add(1000));
+        (0..1000).for_each(|second| flow.add_to_piece(20_000, start + Duration::from_secs(second)));
+        assert_eq!(connection.carried_bulk_at(), None);
     }
 
     #[test]

@@ -107,7 +107,7 @@ impl Settings {
                 crate::overload::pressure::memory_limit(),
                 self.link_rate,
             ),
-            keeps_queue_short: self.round_trip < SHORT_PATH,
+            keeps_queue_short: true,
             pings: Some(Pings::ACROSS_CLUSTERS),
             follows_keep_alive: true,
             linger: WAN_LINGER,
@@ -138,7 +138,7 @@ const NEAR_FRAME: u32 = 4 * LOCAL_FRAME;
 const NEAR_PATH: Duration = Duration::from_millis(20);
 /// The largest window with which a stream between clusters begins, and what the memory guard expects a stalled one to hold.
 pub const WAN_STREAM_WINDOW: u32 = 4 << 20;
-/// Beyond this round trip, streams rarely share a connection, and a small window would hold back QUIC's slow start.
+/// Beyond this round trip, a transfer may end before its rate has been measured.
 pub(super) const SHORT_PATH: Duration = Duration::from_millis(40);
 /// How long a connection within a cluster waits for the peer to close too.
 const LOCAL_LINGER: Duration = Duration::from_secs(10);

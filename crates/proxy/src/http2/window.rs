@@ -14,6 +14,8 @@ use crate::overload::pressure;
 
 /// The time for which `next_window` expects the bytes that were read.
 const INTERVAL: Duration = Duration::from_millis(500);
+/// The shortest interval, for streams that may have to wait behind each other.
+const SHARED_INTERVAL_MIN: Duration = Duration::from_millis(100);
 /// HTTP/2 changes settings one at a time. A change is tried again after this time.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -81,26 +83,33 @@ impl StreamWindow {
         next_window(self.initial, 0, 0)
     }
 
+    /// How long a measurement takes. Streams that share a connection suffer from a large window until the next one ends.
+    fn interval(&self) -> Duration {
+        let is_shared = self.keeps_queue_short && self.meter.readers() > 1;
+        if is_shared { (4 * self.round_trip).clamp(SHARED_INTERVAL_MIN, INTERVAL) } else { INTERVAL }
+    }
+
     /// Resolves when [`StreamWindow::update`] is due.
     pub(super) fn changed(&self) -> impl Future<Output = ()> + use<> {
         let mut is_tight = self.is_tight.clone();
         let meter = self.meter.clone();
         let phase = self.phase;
         let round_trip = self.round_trip;
+        let interval = self.interval();
 
         let due = async move {
             let delay = match phase {
                 Phase::Fixed => std::future::pending().await,
                 Phase::Resting => {
                     meter.has_read_enough().await;
-                    INTERVAL
+                    interval
                 }
                 Phase::Ready => {
                     meter.has_read_enough().await;
                     (round_trip / 2).min(INTERVAL)
                 }
                 Phase::Smallest => return meter.has_read_enough().await,
-                Phase::Measuring => INTERVAL,
+                Phase::Measuring => interval,
                 Phase::Retrying(_) => RETRY_INTERVAL,
             };
             // Boxed, because most connections never need it.
@@ -143,7 +152,7 @@ impl StreamWindow {
 
     /// Ends an interval. Updates the full size, and returns the size for tight memory.
     fn measure(&mut self, now: Instant) -> u32 {
-        let elapsed = now.duration_since(self.measured_since).max(INTERVAL);
+        let elapsed = now.duration_since(self.measured_since).max(self.interval());
         self.measured_since = now;
         let read = u128::from(self.meter.take_read());
         let read_in = |time: Duration| u64::try_from(read * time.as_millis() / elapsed.as_millis()).unwrap_or(u64::MAX);
