@@ -33,6 +33,7 @@ pub use balance::cluster_warmup::ClusterWarmup;
 pub use balance::condition::{Condition, Evidence, Obstacle, condition};
 pub use balance::hash::{HashMember, HashRing};
 pub use balance::health::{Fault, FlowEnd, Health};
+pub use balance::nearest::{Distance, DistanceFacts, Placement, describe_distances, orders_by_distance, place};
 pub use balance::outlier::{Detector, EJECTION_MAX, Outcome, Outliers};
 pub use balance::pick::{HashRingLookup, Load, Pick, TieBreak, has_better_target, hash_ring, pick, pick_pod};
 pub use balance::pod_group::{PODS_MAX, PODS_TRIED_MAX, ShunnedPods, best_pod};
@@ -84,6 +85,7 @@ pub use route::{
 };
 pub use spillover::account::DetourAccount;
 pub use spillover::detour::{Detour, DetourFacts, SpillBudget};
+pub use spillover::distance_account::{DistanceAccount, Strain};
 pub use spillover::local_share::{LocalHealth, LocalShare, SpilloverDecision, decide_spillover};
 pub use spillover::server_load::{Answer, Caller, Decline, ServerLoad, Ticket, Visit};
 pub use spillover::sick_cluster::passes_over;

@@ -9,6 +9,7 @@ pub(super) mod cluster_warmup;
 pub(super) mod condition;
 pub(super) mod hash;
 pub(super) mod health;
+pub(super) mod nearest;
 pub(super) mod outlier;
 pub(super) mod pick;
 pub(super) mod pod_group;

@@ -20,6 +20,8 @@ const LOSS_DIVISOR: u64 = 200;
 const LOSSY_FOR: Duration = Duration::from_secs(15);
 /// The reported round trip is the least one of a period of this length.
 const ROUND_TRIP_PERIOD: Duration = Duration::from_secs(2);
+/// A round trip that falls by less than this, or than a tenth, is not reported.
+const SIMILAR_FALL: Duration = Duration::from_millis(1);
 
 /// What one end of a connection has sent since the connection began.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -98,7 +100,11 @@ impl Nearness {
         let (began, least) = &mut self.least;
         *least = rtt.min(*least);
         if self.round_trip.is_none() || now.saturating_duration_since(*began) >= ROUND_TRIP_PERIOD {
-            let is_similar = |known: &Duration| known.abs_diff(*least) <= NEAR_RTT.max(*known / 5);
+            // Queues only add to a round trip, so a shorter one is nearer the truth.
+            let is_similar = |known: &Duration| match least.checked_sub(*known) {
+                Some(rise) => rise <= NEAR_RTT.max(*known / 5),
+                None => known.abs_diff(*least) <= SIMILAR_FALL.max(*known / 10),
+            };
             self.round_trip = self.round_trip.filter(is_similar).or(Some(*least));
             self.least = (now, Duration::MAX);
         }
@@ -176,5 +182,17 @@ mod tests {
             nearness.round_trip().unwrap().as_millis()
         });
         assert_eq!(reported, [20, 20, 20, 20, 100]);
+    }
+
+    #[test]
+    fn a_first_round_trip_with_a_queue_is_corrected() {
+        let mut now = Instant::now();
+        let mut nearness = Nearness::new(now);
+        let reported = [27, 22, 21].map(Duration::from_millis).map(|rtt| {
+            now += ROUND_TRIP_PERIOD;
+            nearness.observe(now, (rtt, rtt), PacketCounts::default());
+            nearness.round_trip().unwrap().as_millis()
+        });
+        assert_eq!(reported, [27, 22, 22]);
     }
 }

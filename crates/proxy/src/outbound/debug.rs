@@ -108,7 +108,7 @@ pub fn describe_route(
         age_ms: age,
         request: http.then(|| debug_request.request_line()),
         decision: decision.into(),
-        because: [reason_texts(&decision.reasons), outbound.troubles(decision)].concat(),
+        because: [reason_texts(&decision.reasons), outbound.distances(decision), outbound.troubles(decision)].concat(),
         division: None,
         admission: None,
         home: reported_home(&outbound.0.view(), decision),

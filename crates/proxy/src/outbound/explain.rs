@@ -4,7 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use admin_api::proxy::{Division, EndpointRow, PoolEntry, StreamRow};
-use mesh::request::{Condition, ConnectionFacts, EntryPoint, Health, RouteDecision, RouteOutcome, condition};
+use mesh::request::{
+    Condition, ConnectionFacts, EntryPoint, Health, RouteDecision, RouteOutcome, Strain, condition, describe_distances,
+    orders_by_distance,
+};
 
 use super::Outbound;
 use super::context::{ExplainRequest, IngressKind, RequestContext};
@@ -111,6 +114,23 @@ impl Outbound {
             (condition != Condition::Good).then(|| format!("{key} is {condition}"))
         };
         keys.filter_map(describe).collect()
+    }
+
+    /// Sentences on the order of the clusters among which distance decides.
+    pub(super) fn distances(&self, decision: &RouteDecision) -> Vec<String> {
+        let RouteOutcome::Forward { tiers } = &decision.outcome else { return Vec::new() };
+        let Some(tier) = tiers.iter().find(|tier| orders_by_distance(decision, tier)) else { return Vec::new() };
+        let order = describe_distances(tier, &|cluster| self.0.remote_dialer.gateways.round_trip(cluster));
+
+        let strain = self.0.destinations.of(decision).spillover.distances().strain(std::time::Instant::now());
+        let exception = strain.map(|strain| match strain {
+            Strain::Failing => "the nearest clusters fail more calls than the others, so all share the calls for now",
+            Strain::Slow => "the nearest clusters answer later than the others, so all share the calls for now",
+        });
+        [format!("calls to other clusters go to the nearest: {order}")]
+            .into_iter()
+            .chain(exception.map(str::to_owned))
+            .collect()
     }
 
     /// How the requests of a decision are divided between clusters right now; `None` if they all stay in this one.

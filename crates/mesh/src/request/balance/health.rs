@@ -67,6 +67,13 @@ pub struct FlowEnd {
     pub answered_at: Option<Instant>,
 }
 
+impl FlowEnd {
+    /// Whether the server has closed the connection right after its first bytes, or before them.
+    pub fn has_failed(&self, now: Instant) -> bool {
+        self.is_closed_by_server && now < self.answered_at.unwrap_or(self.opened_at) + EARLY_CLOSE
+    }
+}
+
 /// How an application fails.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fault {
@@ -175,8 +182,7 @@ impl Health {
     /// has no room. If such a close is normal for the protocol, all pods count as failing, slow ones too, and the
     /// number of connections in flight decides between them.
     pub fn record_flow_end(&mut self, end: FlowEnd, now: Instant) {
-        let is_early = now < end.answered_at.unwrap_or(end.opened_at) + EARLY_CLOSE;
-        let has_failed = end.is_closed_by_server && is_early;
+        let has_failed = end.has_failed(now);
 
         // A connection without an answer does not count as a success.
         if has_failed || end.answered_at.is_some() {

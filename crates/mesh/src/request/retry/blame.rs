@@ -12,6 +12,7 @@ use super::failure::{Failure, is_unreachable};
 use super::stale_target::propagation_time;
 use crate::model::Denial;
 use crate::request::balance::outlier::Outcome;
+use crate::request::spillover::server_load::Answer;
 
 /// A server that fails after it has waited this long for its client, in all pauses together, may only have stopped waiting.
 const STALLED_AFTER: Duration = Duration::from_secs(1);
@@ -106,6 +107,15 @@ impl Blame {
     /// Whether the application may have received the whole request and left it unanswered.
     pub fn may_be_silence(&self) -> bool {
         self.may_be_processed && self.upload.is_none() && self.culprit != Culprit::Path
+    }
+
+    /// What the failure says about how the application copes with its load.
+    pub fn answer(&self) -> Answer {
+        match self.outcome {
+            _ if !self.may_be_silence() => Answer::Void,
+            Some(Outcome::TimedOut) | None => Answer::Abandoned,
+            Some(_) => Answer::Failed,
+        }
     }
 }
 

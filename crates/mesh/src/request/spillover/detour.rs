@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use crate::model::ClusterName;
+use crate::request::balance::nearest::is_as_near;
 use crate::request::balance::pick::{Load, Pick, TieBreak, choose, tier_order};
 use crate::request::route::{RouteDecision, RouteOutcome, Target};
 
@@ -12,8 +13,6 @@ const ASKED_PER_PLACE: usize = 2;
 const ASKED_PER_CLUSTER: usize = 4;
 /// The most pods that are asked at all.
 const ASKED_MAX: usize = 8;
-/// Clusters whose round trips differ by less than this share the requests.
-const SAME_DISTANCE: Duration = Duration::from_millis(5);
 /// The time that a detour reserves for the application, as a multiple of its usual latency.
 const APPLICATION_MARGIN: f64 = 1.25;
 
@@ -126,7 +125,7 @@ fn keep_nearest(loads: &mut [Load], round_trips: &[Option<Duration>]) {
     let usable = loads.iter().zip(round_trips).filter(|(load, _)| load.is_preferred());
     let Some(nearest) = usable.filter_map(|(_, trip)| *trip).min() else { return };
     for (load, trip) in loads.iter_mut().zip(round_trips) {
-        load.capped |= trip.is_none_or(|trip| trip > nearest + SAME_DISTANCE);
+        load.capped |= !is_as_near(*trip, nearest);
     }
 }
 

@@ -1,10 +1,11 @@
 //! The decisions of clients and servers together, around a queueing model of three clusters with three pods each.
 //!
 //! `world` is the model, and `conditions` its input. `benefit` checks that spillover helps where it should, and `harm`
-//! that it adds at most a few percentage points to the failures.
+//! that it adds at most a few percentage points to the failures. `distance` checks both for the preference of the nearest cluster.
 
 mod benefit;
 mod conditions;
+mod distance;
 mod harm;
 mod world;
 

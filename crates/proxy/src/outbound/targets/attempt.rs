@@ -2,6 +2,7 @@
 
 mod account;
 mod declines;
+mod distance;
 mod doubt;
 mod loads;
 pub(crate) mod selected;
@@ -49,6 +50,10 @@ pub(crate) struct Attempts<'a> {
     is_request: bool,
     /// The request's entry in its destination's detour account. Set only with `overflow.onLoad`.
     account: Option<AccountEntry>,
+    /// The request's share, which tells whether the client has closed its connection.
+    share: Option<&'a Share>,
+    /// Whether the call may move to the nearest clusters, once that has been asked.
+    moves_to_nearest: OnceLock<bool>,
     marking: Marking,
     must_stay_local: bool,
     declined: Option<Box<Declined>>,
@@ -125,6 +130,8 @@ impl<'a> Attempts<'a> {
             returning,
             is_request: false,
             account: None,
+            share: None,
+            moves_to_nearest: OnceLock::new(),
             marking: Marking::None,
             must_stay_local: false,
             declined: None,
@@ -143,11 +150,12 @@ impl<'a> Attempts<'a> {
         engine: &'a Engine,
         decision: &'a RouteDecision,
         upload: UploadWatch,
-        share: Option<&Share>,
+        share: Option<&'a Share>,
     ) -> Self {
         let mut attempts = Self::new(engine, decision, upload);
         attempts.is_request = true;
-        attempts.account = decision.spills_on_load().then(|| AccountEntry::new(&attempts.destination, share));
+        attempts.share = share;
+        attempts.account = decision.spills_on_load().then(|| AccountEntry::new(&attempts.destination));
 
         // While the dialled pod is avoided after a failure, use the newest targets instead. The first request after that
         // tries the pod again.
@@ -168,7 +176,7 @@ impl<'a> Attempts<'a> {
         let now = std::time::Instant::now();
         let is_declined = self.declined.is_some();
         let on_detour = if is_declined { self.pick_on_detour(now) } else { None };
-        let pick = on_detour.or_else(|| self.pick(now))?;
+        let (pick, distance) = self.prefer_nearest(on_detour.or_else(|| self.pick(now))?, now);
         let key = TargetKey::of(self.decision, &pick.target)?;
         self.made += 1;
         if self.made > 1 && !is_declined {
@@ -180,7 +188,8 @@ impl<'a> Attempts<'a> {
         let target = whole_group.map_or_else(|| self.engine.health.entry(&key), |group| group.health.clone()).start();
         let load = LoadGuards { target, pod: OnceLock::new(), _spillover: spillover };
 
-        let mut chosen = SelectedTarget { target: pick.target, tier: pick.tier, key, group, load, asked_at: None };
+        let mut chosen =
+            SelectedTarget { target: pick.target, tier: pick.tier, key, group, load, asked_at: None, distance };
         if self.is_request {
             chosen.record_request(now);
         }
@@ -259,10 +268,15 @@ impl<'a> Attempts<'a> {
         response: &Response<Body>,
     ) -> Option<DeferredOutcome> {
         self.end_backoff(chosen);
-        chosen.record_answer(std::time::Instant::now());
-        if let Some(account) = &mut self.account {
-            account.record_response(Answer::of_status(status_of(response).effective()));
-        }
+        let now = std::time::Instant::now();
+        chosen.record_answer(now);
+
+        let answer = || match self.share.is_some_and(Share::has_client_closed) {
+            true => Answer::Abandoned,
+            false => Answer::of_status(status_of(response).effective()),
+        };
+        self.account.iter_mut().for_each(|account| account.record_response(answer()));
+        chosen.distance.iter().for_each(|entry| entry.record(answer(), chosen.asked_at.map(|at| now - at)));
 
         let observed = OutlierContext::of(self.decision);
         if !(observed.needs_outcomes() && awaits_grpc_trailers(response)) {
@@ -284,6 +298,7 @@ impl<'a> Attempts<'a> {
     pub(crate) fn record_failure(&self, chosen: &SelectedTarget, error: &UpstreamError) -> Blame {
         let blame = self.blame(chosen, error);
         self.observe(chosen, blame.outcome);
+        chosen.distance.iter().for_each(|entry| entry.record(blame.answer(), None));
         if !blame.may_be_silence() {
             chosen.withdraw_request();
         }

@@ -7,8 +7,8 @@ use std::time::Duration;
 use admin_api::proxy::Spill;
 use mesh::model::{ClusterName, View};
 use mesh::request::{
-    ClusterWarmup, Condition, CrossClusterRouting, Decline, DetourAccount, LocalHealth, LocalShare, RouteDecision,
-    RouteOutcome, SpillBudget, SpilloverDecision, Target,
+    ClusterWarmup, Condition, CrossClusterRouting, Decline, DetourAccount, DistanceAccount, LocalHealth, LocalShare,
+    RouteDecision, RouteOutcome, SpillBudget, SpilloverDecision, Target,
 };
 use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
@@ -40,6 +40,7 @@ pub(crate) struct Spillover {
     pub(crate) decline_tokens: DeclineTokens,
     budget: Mutex<SpillBudget>,
     account: Mutex<DetourAccount>,
+    distances: Mutex<DistanceAccount>,
     warmup: Mutex<ClusterWarmup>,
     /// When and why a request last spilled over under load, and how many have since the last [`SPILL_GAP`].
     last_spill: Mutex<Option<(Instant, Decline, u64)>>,
@@ -161,6 +162,11 @@ impl Spillover {
     /// Locks and returns the account that tracks whether detours help this proxy's requests.
     pub(crate) fn account(&self) -> MutexGuard<'_, DetourAccount> {
         self.account.lock()
+    }
+
+    /// Locks and returns the account that tracks whether the nearest clusters cope with this proxy's calls.
+    pub(crate) fn distances(&self) -> MutexGuard<'_, DistanceAccount> {
+        self.distances.lock()
     }
 
     /// Another cluster has taken a declined request.

@@ -2,11 +2,14 @@
 
 use super::conditions::{CALM, Conditions, EAST, Sickness, WEST};
 use super::first_seed;
-use super::world::{Setup, World};
+use super::world::{Policy, Setup, World};
 use crate::fixture::Random;
 
 fn with_on_load(clients: usize, phases: &[(u32, Conditions)]) -> World {
-    World::run(Setup { random: Random::from_seed(first_seed()), clients, on_load: true }, phases)
+    World::run(
+        Setup { random: Random::from_seed(first_seed()), clients, policy: Policy::LocalFirst { on_load: true } },
+        phases,
+    )
 }
 
 #[test]

@@ -3,25 +3,23 @@
 
 use super::conditions::{CALM, Conditions, EAST, EVERYWHERE, Sickness, WEST};
 use super::first_seed;
-use super::world::{Percent, Setup, World};
+use super::world::{Percent, Policy, Setup, World};
 use crate::fixture::Random;
 
-/// The most percentage points that `onLoad` may add to the failures.
-const HARM_MAX: f64 = 3.0;
+/// The most percentage points that a policy may add to the failures.
+pub(super) const HARM_MAX: f64 = 3.0;
 /// The seconds at which an incident begins and ends.
 const BEGIN: u32 = 15;
 const END: u32 = 135;
 
-fn meet(setup: Setup, calm: Conditions, incident: Conditions) -> Percent {
+pub(super) fn meet(setup: Setup, calm: Conditions, incident: Conditions) -> Percent {
     World::run(setup, &[(BEGIN, calm), (END, incident)]).percent(BEGIN..END)
 }
 
-/// The results without and with `onLoad`.
-fn compare(random: &Random, clients: usize, calm: Conditions, incident: Conditions) -> [Percent; 2] {
-    [false, true].map(|on_load| meet(Setup { random: random.clone(), clients, on_load }, calm, incident))
-}
+/// A policy without and with `onLoad`.
+const ON_LOAD: [Policy; 2] = [Policy::LocalFirst { on_load: false }, Policy::LocalFirst { on_load: true }];
 
-/// Returns the percentage points that `onLoad` adds to the failures: of the clients, or of all callers if that is more.
+/// Returns the percentage points that the second policy adds to the failures: of the clients, or of all callers if that is more.
 fn harm([without, with]: &[Percent; 2]) -> f64 {
     (with.failed - without.failed).max(with.failed_anywhere - without.failed_anywhere)
 }
@@ -34,12 +32,19 @@ fn mean_of_runs(runs: u32, random: &mut Random, run: impl Fn(Random) -> f64) -> 
 ///
 /// A queue near its capacity amplifies any difference, so two runs can be ten points apart although no request has
 /// moved. Runs are added until the mean is clearly within the limit, and all of them count.
-fn mean_harm(random: &mut Random, clients: usize, calm: Conditions, incident: Conditions) -> f64 {
+pub(super) fn mean_harm(
+    random: &mut Random,
+    policies: [Policy; 2],
+    clients: usize,
+    calm: Conditions,
+    incident: Conditions,
+) -> f64 {
     const RUNS_MAX: u32 = 32;
 
     let mut sum = 0.0;
     for runs in 1..RUNS_MAX {
-        sum += harm(&compare(&random.fork(), clients, calm, incident));
+        let random = random.fork();
+        sum += harm(&policies.map(|policy| meet(Setup { random: random.clone(), clients, policy }, calm, incident)));
         if sum / f64::from(runs) < HARM_MAX - 1.5 / f64::from(runs).sqrt() {
             return sum / f64::from(runs);
         }
@@ -49,8 +54,7 @@ fn mean_harm(random: &mut Random, clients: usize, calm: Conditions, incident: Co
 
 /// Checks the harm of random incidents. `ISTHMUS_ROUNDS` sets their number, and `ISTHMUS_SEED` the seed of the first.
 /// `docs/benchmarks.md` has the result of a long run.
-#[test]
-fn on_load_adds_at_most_three_points_to_the_failures_of_any_incident() {
+pub(super) fn assert_no_harm_in_random_incidents(policies: [Policy; 2]) {
     let rounds = std::env::var("ISTHMUS_ROUNDS").map_or(60, |it| it.parse().unwrap());
     let first = first_seed();
 
@@ -61,7 +65,7 @@ fn on_load_adds_at_most_three_points_to_the_failures_of_any_incident() {
         let calm = Conditions::draw_calm(&mut random);
         let incident = calm.draw_incident(&mut random);
 
-        let harm = mean_harm(&mut random, clients, calm, incident);
+        let harm = mean_harm(&mut random, policies, clients, calm, incident);
         if harm > HARM_MAX {
             println!("{harm:.1} points with ISTHMUS_SEED={seed}: {clients} clients, {incident:?}");
         }
@@ -72,6 +76,11 @@ fn on_load_adds_at_most_three_points_to_the_failures_of_any_incident() {
     let [best, median, worst] = [0, harms.len() / 2, harms.len() - 1].map(|index| harms[index]);
     println!("points added in {rounds} incidents: {best:.1} at best, {median:.1} in the median, {worst:.1} at worst");
     assert!(worst <= HARM_MAX);
+}
+
+#[test]
+fn on_load_adds_at_most_three_points_to_the_failures_of_any_incident() {
+    assert_no_harm_in_random_incidents(ON_LOAD);
 }
 
 #[test]
@@ -94,7 +103,7 @@ fn on_load_does_no_harm_in_everyday_incidents() {
         ("a shared database is slow", far, Conditions { dependency: 0.75, ..far }),
     ] {
         for clients in [1, 10, 100] {
-            let harm = mean_harm(&mut random, clients, calm, incident);
+            let harm = mean_harm(&mut random, ON_LOAD, clients, calm, incident);
             println!("{name}, {clients} clients: {harm:.1} points");
             assert!(harm <= HARM_MAX);
         }
@@ -108,7 +117,9 @@ fn a_long_calm_time_gives_many_clients_no_more_to_lose() {
     let mut random = Random::from_seed(first_seed());
 
     let harm = mean_of_runs(2, &mut random, |random| {
-        let run = |on_load| World::run(Setup { random: random.clone(), clients: 75, on_load }, &phases);
+        let run = |on_load| {
+            World::run(Setup { random: random.clone(), clients: 75, policy: Policy::LocalFirst { on_load } }, &phases)
+        };
         harm(&[false, true].map(|on_load| run(on_load).percent(900..1020)))
     });
     assert!(harm <= HARM_MAX, "{harm:.1} points");
@@ -119,7 +130,10 @@ fn when_all_clusters_are_overloaded_requests_stay_at_home() {
     let calm = Conditions { own_load_of_others: 0.5, ..CALM };
     let phases = [(15, calm), (615, Conditions { load: 1.2, own_load_of_others: 1.2, ..CALM })];
     let random = Random::from_seed(first_seed());
-    let run = |on_load| World::run(Setup { random: random.clone(), clients: 10, on_load }, &phases).percent(15..615);
+    let run = |on_load| {
+        World::run(Setup { random: random.clone(), clients: 10, policy: Policy::LocalFirst { on_load } }, &phases)
+            .percent(15..615)
+    };
 
     let results = [false, true].map(run);
     assert!(harm(&results) < HARM_MAX && results[1].remote() < 5.0, "{results:.1?}");
@@ -143,7 +157,9 @@ fn no_pod_gets_more_traffic_for_being_sicker() {
         for on_load in [false, true] {
             let clients = random.one_of(&[1, 10]);
             let [well, slow, rejecting, hanging] = incidents.map(|incident| {
-                let share = |random| meet(Setup { random, clients, on_load }, calm, incident).at(0..1);
+                let share = |random| {
+                    meet(Setup { random, clients, policy: Policy::LocalFirst { on_load } }, calm, incident).at(0..1)
+                };
                 mean_of_runs(3, &mut random.clone(), share)
             });
 

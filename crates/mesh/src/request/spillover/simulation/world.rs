@@ -9,8 +9,9 @@ use super::conditions::{Conditions, EAST, EVERYWHERE, PODS, Sickness};
 use crate::fixture::{Random, decide, three_clusters};
 use crate::model::{Balancer, ClusterName};
 use crate::request::{
-    Answer, Caller, Decline, Detour, DetourAccount, DetourFacts, Health, Load, Outcome, Pick, RouteDecision,
-    ServerLoad, Target, Ticket, Visit, pick, pick_pod,
+    Answer, Caller, Decline, Detour, DetourAccount, DetourFacts, Distance, DistanceAccount, DistanceFacts, Health,
+    Load, Obstacle, Outcome, Pick, RouteDecision, ServerLoad, Target, Ticket, Visit, passes_over, pick, pick_pod,
+    place,
 };
 
 /// An application answers 503 if this many requests wait for each worker.
@@ -25,7 +26,16 @@ const WARM_UP_REQUESTS: f64 = 20.0;
 pub(super) struct Setup {
     pub(super) random: Random,
     pub(super) clients: usize,
-    pub(super) on_load: bool,
+    pub(super) policy: Policy,
+}
+
+/// Where the clients send their requests.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Policy {
+    /// To the pods of their own cluster.
+    LocalFirst { on_load: bool },
+    /// To the other clusters, because their own has no pods.
+    Remote { prefers_nearest: bool },
 }
 
 #[derive(Default)]
@@ -49,6 +59,7 @@ struct Request {
     tier: usize,
     target: Option<Target>,
     sent: f64,
+    distance: Option<Distance>,
     /// The request's ticket at the server's sidecar. Set while that sidecar waits for the application.
     ticket: Option<Ticket>,
     /// When its client gives up.
@@ -89,6 +100,7 @@ struct Client {
     /// The groups of the other clusters. The first is unused.
     clusters: [Health; 3],
     account: DetourAccount,
+    distances: DistanceAccount,
 }
 
 impl Client {
@@ -100,7 +112,7 @@ impl Client {
 }
 
 pub(super) struct World {
-    on_load: bool,
+    policy: Policy,
     /// The generator for arrivals. It is separate so that the decisions do not change the arrivals.
     arrivals: Random,
     random: Random,
@@ -156,17 +168,21 @@ fn pods_of(target: &Target) -> Range<usize> {
 impl World {
     /// Runs the simulation. Each phase gives the second at which it ends, and its conditions. After the last phase, the
     /// run continues until all requests have ended.
-    pub(super) fn run(Setup { mut random, clients, on_load }: Setup, phases: &[(u32, Conditions)]) -> Self {
+    pub(super) fn run(Setup { mut random, clients, policy }: Setup, phases: &[(u32, Conditions)]) -> Self {
         let start = Instant::now();
         let pod = |_| Pod { load: ServerLoad::new(start), working: 0, waiting: VecDeque::new(), warmth: 0.0 };
         let mut world = Self {
-            on_load,
+            policy,
             arrivals: random.fork(),
             random,
             start,
             now: 0.0,
             conditions: phases[0].1,
-            decision: decide(three_clusters()),
+            decision: decide(if matches!(policy, Policy::Remote { .. }) {
+                three_clusters().not_ready("api")
+            } else {
+                three_clusters()
+            }),
             events: [((0, 0), Event::Arrival)].into(),
             pods: EVERYWHERE.map(pod).collect(),
             clients: (0..clients).map(|_| Client::default()).collect(),
@@ -281,7 +297,8 @@ impl World {
 
             match client {
                 Some(client) => {
-                    self.requests[number].is_marked = self.on_load && self.clients[client].account.begin_request(now);
+                    let on_load = self.policy == Policy::LocalFirst { on_load: true };
+                    self.requests[number].is_marked = on_load && self.clients[client].account.begin_request(now);
                     self.send(number);
                 }
                 None => self.reach(number),
@@ -313,6 +330,36 @@ impl World {
         request.detour.as_ref()?.next(&self.decision, &facts, &tie_break)
     }
 
+    /// The first target of a request.
+    fn pick(&mut self, number: usize) -> Pick {
+        let now = self.instant();
+        let request = &mut self.requests[number];
+        let Client { pods, clusters, distances, .. } = &mut self.clients[request.client.unwrap()];
+
+        let health =
+            |target: &Target| target.cluster().map_or(&pods[pods_of(target).start], |it| &clusters[cluster_number(it)]);
+        let load = |target: &Target| {
+            let load = health(target).load(now);
+            let is_passed_over = passes_over(&self.decision, target, &|it| health(it).condition(now));
+            Load { condition: load.condition.with_obstacle(is_passed_over.then_some(Obstacle::ServesNothing)), ..load }
+        };
+        let picked = pick(&self.decision, &load, self.random.next()).unwrap();
+        if self.policy != (Policy::Remote { prefers_nearest: true }) {
+            return picked;
+        }
+
+        let round_trip =
+            |it: &ClusterName| Some(Duration::from_secs_f64(self.conditions.round_trips[cluster_number(it)]));
+        let facts = DistanceFacts { load: &load, round_trip: &round_trip };
+        let Some(placement) = place(&self.decision, picked.tier, &picked.target, &facts) else { return picked };
+
+        let moves = !placement.distance.is_nearest && distances.moves_call(now, request.luck[2]);
+        let moved = moves.then(|| placement.pick_nearest(&self.decision, &facts, &self.random.next().into()));
+        let (picked, distance) = moved.flatten().unwrap_or((picked, placement.distance));
+        request.distance = Some(distance);
+        picked
+    }
+
     fn send(&mut self, number: usize) {
         let now = self.instant();
         let on_detour = self.pick_on_detour(number);
@@ -329,8 +376,9 @@ impl World {
             client.account.begin_detour();
         }
 
-        let load = |target: &Target| client.pods[pods_of(target).start].load(now);
-        let picked = on_detour.or(home).or_else(|| pick(&self.decision, &load, self.random.next())).unwrap();
+        let picked = on_detour.or(home).unwrap_or_else(|| self.pick(number));
+        let request = &mut self.requests[number];
+        let client = &mut self.clients[request.client.unwrap()];
         let pods = Vec::from_iter(pods_of(&picked.target).filter(|pod| !request.declined_by.contains(pod)));
         let load = |index: usize| client.pods[pods[index]].load(now);
         request.pod = pods[pick_pod(&Balancer::LeastRequest, pods.len(), &load, &self.random.next().into()).unwrap()];
@@ -449,6 +497,13 @@ impl World {
                 health.record_outcome(Outcome::Answered(status), || now);
             } else if self.conditions.is_timeout_known {
                 health.record_outcome(Outcome::TimedOut, || now);
+            }
+        }
+
+        if let Some(distance) = request.distance {
+            client.distances.record_outcome(distance, answer, now);
+            if answer == Answer::Served {
+                client.distances.record_latency(distance, Duration::from_secs_f64(self.now - request.sent), now);
             }
         }
 

@@ -5,26 +5,18 @@ use std::sync::Arc;
 use mesh::request::Answer;
 
 use crate::outbound::targets::destinations::Destination;
-use crate::overload::Share;
 
 /// The entry of one request under `overflow.onLoad` in its destination's detour account. The result is recorded when
 /// the entry is dropped, so a client that gives up counts as a failure.
 pub(super) struct AccountEntry {
     destination: Arc<Destination>,
-    /// The request's share, which tells whether the client has closed its connection.
-    share: Option<Share>,
     is_detour: bool,
     answer: Answer,
 }
 
 impl AccountEntry {
-    pub(super) fn new(destination: &Arc<Destination>, share: Option<&Share>) -> Self {
-        Self {
-            destination: Arc::clone(destination),
-            share: share.cloned(),
-            is_detour: false,
-            answer: Answer::Abandoned,
-        }
+    pub(super) fn new(destination: &Arc<Destination>) -> Self {
+        Self { destination: Arc::clone(destination), is_detour: false, answer: Answer::Abandoned }
     }
 
     /// Whether the request may go to another cluster after a decline.
@@ -39,10 +31,9 @@ impl AccountEntry {
         }
     }
 
-    /// Notes a response. The last response counts as the result, unless the client has already closed its connection.
+    /// Notes a response. The last one counts as the result.
     pub(super) fn record_response(&mut self, answer: Answer) {
-        let is_too_late = self.share.as_ref().is_some_and(Share::has_client_closed);
-        self.answer = if is_too_late { Answer::Abandoned } else { answer };
+        self.answer = answer;
     }
 }
 

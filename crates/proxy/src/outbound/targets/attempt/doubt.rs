@@ -9,7 +9,8 @@ use super::selected::SelectedTarget;
 use crate::error::UpstreamError;
 
 impl Attempts<'_> {
-    /// Waits for `connecting`, unless the target comes into doubt or loses its paths while another is better.
+    /// Waits for `connecting`, unless the target comes into doubt or loses its paths while another is better, or
+    /// turns out to be farther than another.
     pub(crate) async fn unless_outdone<T>(
         &self,
         chosen: &SelectedTarget,
@@ -20,7 +21,9 @@ impl Attempts<'_> {
             // A detour has a deadline of its own, and the limit keeps a call from moving for ever.
             let may_move = self.declined.is_none() && self.began.elapsed() < self.decision.connect_timeout;
             let load = |target: &_| self.load_of(target, Instant::now());
-            may_move && has_better_target(self.current(), chosen.tier, &chosen.target, &load)
+            may_move
+                && (has_better_target(self.current(), chosen.tier, &chosen.target, &load)
+                    || self.has_nearer_target(chosen))
         };
 
         tokio::select! {

@@ -3,8 +3,9 @@
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use mesh::request::{FlowEnd, Health, Target};
+use mesh::request::{Answer, FlowEnd, Health, Target};
 
+use super::distance::DistanceEntry;
 use crate::error::UpstreamError;
 use crate::outbound::remote::group::RemoteGroup;
 use crate::outbound::target_key::TargetKey;
@@ -22,6 +23,7 @@ pub(crate) struct SelectedTarget {
     pub(crate) load: LoadGuards,
     /// The time from which the server owes an answer; `None` if no request has been recorded.
     pub(super) asked_at: Option<Instant>,
+    pub(super) distance: Option<DistanceEntry>,
 }
 
 /// Counts as in flight until it is dropped.
@@ -71,6 +73,7 @@ impl SelectedTarget {
 
     /// Notes that the server owes no answer after all.
     pub(super) fn withdraw_request(&self) {
+        self.distance.iter().for_each(|entry| entry.record(Answer::Void, None));
         if self.asked_at.is_some() {
             self.update_health(Health::withdraw_request);
         }
@@ -84,6 +87,9 @@ impl SelectedTarget {
     pub(crate) fn record_flow_end(&self, end: FlowEnd) {
         let now = Instant::now();
         self.update_health(|health| health.record_flow_end(end, now));
+
+        let answer = if end.has_failed(now) { Answer::Failed } else { Answer::Served };
+        self.distance.iter().for_each(|entry| entry.record(answer, None));
     }
 
     /// Nothing listens at the pod's port. Having no flows, it would be preferred.
