@@ -10,6 +10,7 @@ mod gateways;
 mod holes;
 mod loss;
 mod near;
+mod nearest;
 mod outbound_only;
 mod rollouts;
 mod shares;

@@ -95,14 +95,14 @@ async fn a_cut_link_ends_flows_after_the_time_that_is_configured() {
     let scenario = Scenario::up(FLEET).await;
     let [far] = replace_application(&scenario, "west/far-1").await;
     step("tcpKeepalive of a service");
-    let mut patient = Session::open(&scenario, FAR, &far).await;
+    let mut earlier = Session::open(&scenario, FAR, &far).await;
     scenario.apply("east", KEEP_ALIVE).await;
     let mut impatient = Session::open(&scenario, FAR, &far).await;
     signal(&scenario, &["west/gateway-1"], "STOP").await;
     impatient.assert_reset_at(0).await;
     impatient.assert_reset_at(1).await;
+    earlier.assert_reset_at(0).await;
     signal(&scenario, &["west/gateway-1"], "CONT").await;
-    patient.assert_open().await;
 
     step("the setting of gateways");
     scenario.delete("east", KEEP_ALIVE).await;

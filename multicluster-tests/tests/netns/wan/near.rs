@@ -1,4 +1,4 @@
-//! Inner connections are shared on a short and clean path, and only there.
+//! Inner connections are shared on a path without loss, and only there.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader};
@@ -111,6 +111,23 @@ fn quick_flows_share_a_connection_to_each_pod_until_packets_are_lost() {
                 assert!(shares.iter().all(|flows| *flows >= open.len() * FLOWS / 5), "{shares:?}");
             }
             assert_eq!(fleet::load::summarize(&traffic.finish().await).failed, 0);
+        });
+    });
+}
+
+#[test]
+fn a_pool_of_flows_shares_a_connection_to_each_pod_on_a_long_path_too() {
+    run_exclusively(|| {
+        with_netns_fleet(&FILE.replace("200us", "20ms"), async |scenario| {
+            let address = scenario.resolve("east/web", REVIEWS, 9000).await;
+            until_near(scenario, false).await;
+
+            // The sidecar has no report of the path before its first flow.
+            let before = streams(scenario).await;
+            let (_flows, pods) = open_flows(scenario, address);
+            let added = streams(scenario).await - before;
+            assert!(added < FLOWS / 2 && pods.len() == 3, "{added} new streams, {pods:?}");
+            assert!(pods.iter().all(|flows| *flows >= FLOWS / 5), "{pods:?}");
         });
     });
 }

@@ -70,6 +70,11 @@ impl RemoteFlows {
         }
 
         let open = self.open.get(key).active as usize;
+        if open > 1 && !key.udp {
+            // An application opens its pool when it starts. Without a grade, each flow would keep a connection to itself.
+            dialer.gateways.until_reported(&key.cluster).await;
+        }
+
         let traffic = if key.udp { Traffic::Udp { open } } else { Traffic::Tcp { open } };
         let call = dialer.gateways.demand(&key.cluster, traffic, pods.count);
         let pings = Some(pings.unwrap_or(Pings::ACROSS_CLUSTERS));

@@ -12,6 +12,7 @@ use futures_util::future::join_all;
 use http::{HeaderName, HeaderValue};
 use identity::{Credentials, KeyedSemaphore, PeerPolicy};
 use mesh::model::{ClusterName, LocalGateway, ServiceName, View};
+use mesh::request::ClusterReach;
 use mesh::transport::{RemoteCall, Traffic};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -39,6 +40,8 @@ use crate::transport::tunnel::EventDecoder;
 pub const PATHS: &str = "/isthmus/paths";
 /// The most connections to one service that move at once: 1,600 a second over a round trip of 40 ms.
 const MOVING_MAX: usize = 64;
+/// How long a call waits for the first report of a gateway.
+const REPORT_WAIT: Duration = Duration::from_millis(250);
 
 /// The newest view.
 pub type CurrentView = Arc<dyn Fn() -> Arc<View> + Send + Sync>;
@@ -136,6 +139,16 @@ impl Gateways {
     pub(crate) fn demand(&self, cluster: &ClusterName, traffic: Traffic, pods: usize) -> RemoteCall {
         let round_trip = self.round_trip(cluster).unwrap_or_default();
         RemoteCall { traffic, grade: self.links.grade(cluster.as_str()), round_trip, pods }
+    }
+
+    /// Waits briefly until the gateways have said whether they have a path to a cluster, and how good it is. They report
+    /// only once the proxy has connected to them.
+    pub(crate) async fn until_reported(self: &Arc<Self>, cluster: &ClusterName) {
+        let is_reported = || self.links.has_path(cluster.as_str()) || self.reach(cluster) >= ClusterReach::NoPath;
+        if !is_reported() {
+            self.follow_reports(&(self.view)());
+            let _late = tokio::time::timeout(REPORT_WAIT, self.doubts.until(is_reported)).await;
+        }
     }
 
     /// The shortest round trip that the connected gateways report for a cluster.

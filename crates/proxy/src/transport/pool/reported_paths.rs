@@ -56,6 +56,10 @@ impl ClusterLinks {
         Some(Duration::from_millis(least.into()))
     }
 
+    pub(super) fn has_path(&self, cluster: &str) -> bool {
+        self.links().contains_key(cluster)
+    }
+
     pub(super) fn has_sound_path(&self, cluster: &str) -> bool {
         self.links().get(cluster).is_some_and(|links| links.iter().any(|it| !it.in_doubt))
     }
