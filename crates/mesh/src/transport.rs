@@ -56,5 +56,6 @@ pub use silence::{DialDelay, Silence, overdue_after};
 pub use stalled::{STALL_MIN, STALL_URGENT, StalledFlow, stalled_to_reset};
 pub use takeover::{Callers, TAKEOVER_WAIT_MAX, awaited_callers};
 pub use window::{
-    WindowDemand, initial_window_across_clusters, quic_stream_window, window_after_first_flight, window_for_path,
+    WindowDemand, initial_window_across_clusters, initial_window_among_flows, quic_stream_window,
+    window_after_first_flight, window_for_path,
 };

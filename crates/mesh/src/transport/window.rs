@@ -7,6 +7,8 @@ use std::time::Duration;
 const INITIAL_RANGE: (u32, u32) = (256 << 10, 4 << 20);
 /// Bytes per second for which that window is chosen: twice 1 Gbit/s.
 const INITIAL_RATE: u64 = 250_000_000;
+/// Bytes per second of a link that has not been filled yet, where a large window would harm others: 100 Mbit/s.
+const ASSUMED_RATE: u64 = 12_500_000;
 /// So many of those windows fit into the memory limit.
 const INITIAL_WINDOWS_IN_MEMORY: u64 = 256;
 /// The largest window of an HTTP/2 stream, in bytes.
@@ -40,6 +42,13 @@ pub fn initial_window_across_clusters(round_trip: Duration, memory_limit: u64, l
     let rate = link_rate.map_or(INITIAL_RATE, |rate| rate.saturating_mul(GAIN).min(INITIAL_RATE));
     let affordable = u32::try_from(memory_limit / INITIAL_WINDOWS_IN_MEMORY).unwrap_or(u32::MAX);
     in_flight(rate, round_trip).min(affordable).clamp(INITIAL_RANGE.0, INITIAL_RANGE.1)
+}
+
+/// The window with which a transfer begins among several TCP flows, which cannot leave their connection. It is twice what the
+/// link carries in a round trip, so that they do not wait behind a first window that was meant for a much faster link.
+pub fn initial_window_among_flows(initial: u32, round_trip: Duration, link_rate: Option<u64>) -> u32 {
+    let per_round_trip = bytes_in(link_rate.unwrap_or(ASSUMED_RATE), round_trip);
+    per_round_trip.saturating_mul(2).max(INITIAL_RANGE.0).min(initial)
 }
 
 /// The next stream window of a connection that began with `initial`. It at most halves when less is read, because a reader

@@ -30,6 +30,7 @@ struct Counts {
     readers: AtomicUsize,
     bulk: Mutex<Option<DecayingByteCount>>,
     was_shared: AtomicBool,
+    has_flows: AtomicBool,
     has_sent_bulk: AtomicBool,
     has_cancelled_upload: AtomicBool,
     has_unconfirmed_upload: AtomicBool,
@@ -44,6 +45,20 @@ impl ConnectionMeter {
             self.0.was_shared.store(true, Ordering::Relaxed);
         }
         StreamMeter { connection: self.clone(), is_reader: true, piece: None, total: 0, has_ended: false }
+    }
+
+    /// Like [`Self::reader`], for a TCP flow. The second one makes a change of the window due.
+    pub(super) fn flow_reader(&self) -> StreamMeter {
+        let reader = self.reader();
+        self.0.has_flows.store(true, Ordering::Relaxed);
+        if self.readers() == 2 {
+            self.0.has_read_enough.notify_one();
+        }
+        reader
+    }
+
+    pub(super) fn has_several_flows(&self) -> bool {
+        self.0.has_flows.load(Ordering::Relaxed) && self.readers() > 1
     }
 
     /// For the sending direction of one stream.

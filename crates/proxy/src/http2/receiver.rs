@@ -78,7 +78,7 @@ impl Receiver {
 
     /// For a flow of bytes.
     pub(crate) fn of_flow(stream: RecvStream, meter: &ConnectionMeter) -> Self {
-        Self { stream: None, has_read: false, compacted: Some(Compacted::start(stream)), meter: meter.reader() }
+        Self { stream: None, has_read: false, compacted: Some(Compacted::start(stream)), meter: meter.flow_reader() }
     }
 
     pub(crate) fn poll_data(&mut self, cx: &mut Context<'_>) -> Poll<Data> {

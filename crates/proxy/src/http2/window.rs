@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use mesh::request::next_window;
-use mesh::transport::{WindowDemand, window_after_first_flight, window_for_path};
+use mesh::transport::{WindowDemand, initial_window_among_flows, window_after_first_flight, window_for_path};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
@@ -40,7 +40,11 @@ enum Phase {
 /// The window of the streams of one connection.
 #[derive(Debug)]
 pub(super) struct StreamWindow {
+    /// Its size while little is read.
     initial: u32,
+    /// That size for a single flow or for requests.
+    initial_alone: u32,
+    link_rate: Option<u64>,
     round_trip: Duration,
     keeps_queue_short: bool,
     /// Its size while memory is plentiful.
@@ -58,10 +62,12 @@ impl StreamWindow {
     }
 
     fn following(settings: &Settings, mut is_tight: watch::Receiver<bool>, now: Instant) -> Self {
-        let Settings { stream_window: initial, round_trip, keeps_queue_short, .. } = *settings;
+        let Settings { stream_window: initial, round_trip, link_rate, keeps_queue_short, .. } = *settings;
         let begins_tight = *is_tight.borrow_and_update();
         let mut window = Self {
             initial,
+            initial_alone: initial,
+            link_rate,
             round_trip,
             keeps_queue_short,
             full: initial,
@@ -127,6 +133,8 @@ impl StreamWindow {
 
     /// Tells the connection its new window, by `set`.
     pub(super) fn update(&mut self, now: Instant, set: impl FnOnce(u32) -> Result<(), h2::Error>) {
+        self.follow_flows();
+
         let is_tight = *self.is_tight.borrow_and_update();
         let is_first_look = self.phase == Phase::Ready && !is_tight;
         let while_tight = match self.phase {
@@ -147,6 +155,17 @@ impl StreamWindow {
             }
         } else {
             self.phase = Phase::Retrying(size);
+        }
+    }
+
+    /// Chooses the initial size for the flows that are open now.
+    fn follow_flows(&mut self) {
+        let initial = match self.keeps_queue_short && self.meter.has_several_flows() {
+            true => initial_window_among_flows(self.initial_alone, self.round_trip, self.link_rate),
+            false => self.initial_alone,
+        };
+        if self.full == std::mem::replace(&mut self.initial, initial) {
+            self.full = initial;
         }
     }
 
@@ -248,6 +267,20 @@ mod tests {
             window.update(Instant::now(), |_| Ok(()));
             assert_eq!((window.current() >> 10, began.elapsed().as_millis()), (kib, 120));
             assert_eq!(window.phase, Phase::Measuring, "so that a busy connection is not looked at all the time");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_second_flow_makes_the_window_small_before_any_transfer_begins() {
+        let is_tight = watch::Sender::new(false);
+        for (rtt_ms, link_rate, kib) in [(10, None, 256), (80, None, 1953), (10, Some(125_000_000), 2441)] {
+            let settings = Settings { keeps_queue_short: true, link_rate, ..settings(rtt_ms) };
+            let mut window = StreamWindow::following(&settings, is_tight.subscribe(), Instant::now());
+            let _first = window.meter.reader();
+            assert_eq!(after(&mut window, 0).await, 4096, "requests keep it");
+
+            let _second = window.meter.flow_reader();
+            assert_eq!(after(&mut window, 0).await, kib);
         }
     }
 

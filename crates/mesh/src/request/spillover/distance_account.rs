@@ -21,7 +21,7 @@ const MEMORY_CALLS: f64 = 200.0;
 /// After a strain, the share of calls that move rises over this time. A queue then grows slowly enough to be seen in time.
 const RETURN_SECONDS: f64 = 30.0;
 /// The share of calls that stay in a farther cluster while its failures excuse those of the nearest. They show its recovery.
-const PROBED_SHARE: f64 = 0.05;
+const PROBED_SHARE: f64 = 0.02;
 
 /// The least weight of one call in the recent work time of the nearest clusters.
 const RECENT_WEIGHT_MIN: f64 = 0.125;
