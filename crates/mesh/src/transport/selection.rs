@@ -103,10 +103,16 @@ pub fn select(
     let may_grow = pool.may_grow(shunned, sharing);
     let last_resort = least_busy(&|it| it.active < sharing.streams_max && (!it.is_heavy || !may_grow));
 
-    let dials_max = sharing.dials_max.saturating_mul(if waiter.is_late { 2 } else { 1 });
-    if !waiter.is_late && pool.dialling >= pool.needed_dials(sharing) {
+    // The dials of others may be lost. They may also be slow for lack of CPU, so a late call adds only a few.
+    let needed = pool.needed_dials(sharing);
+    let allowed_dials = match waiter.is_late {
+        true => needed.max(2).min(sharing.dials_max).saturating_mul(2),
+        false => sharing.dials_max,
+    };
+
+    if !waiter.is_late && pool.dialling >= needed {
         Selection::Wait
-    } else if pool.dialling < dials_max && (may_grow || last_resort.is_none()) {
+    } else if pool.dialling < allowed_dials && (may_grow || last_resort.is_none()) {
         Selection::Dial
     } else {
         last_resort.map_or(Selection::Wait, |(index, _)| Selection::Use(index))
@@ -202,6 +208,7 @@ mod tests {
                 ("", [1, 100], NEW, Wait),
                 ("", [1, 101], NEW, Dial),
                 ("", [1, 2], LATE, Dial),
+                ("", [4, 99], LATE, Wait),
             ];
             check(&rule(traffic, Grade::Clean), 0, &cases);
         }
