@@ -3,6 +3,7 @@
 mod account;
 mod declines;
 mod distance;
+mod distance_entry;
 mod doubt;
 mod loads;
 pub(crate) mod selected;

@@ -10,8 +10,8 @@ use mesh::transport::{
 };
 use tokio::sync::oneshot;
 
-use super::Pooled;
 use super::aging::Upkeep;
+use super::pooled::Pooled;
 use super::slot::{Lease, Member, Slot, SlotState};
 use super::spread::{PodChoice, Spread};
 use crate::error::UpstreamError;

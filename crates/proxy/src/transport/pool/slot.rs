@@ -9,8 +9,8 @@ use mesh::transport::Sharing;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-use super::Pooled;
 use super::aging::{self, Life, Upkeep, Usage};
+use super::pooled::Pooled;
 use crate::error::UpstreamError;
 
 /// How long a destination that has sent or received bulk data is expected to do so again. Rarer transfers delay only

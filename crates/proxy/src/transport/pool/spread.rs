@@ -8,7 +8,7 @@ use mesh::request::{PODS_MAX, ShunnedPods};
 use mesh::timers::POD_SEARCH_INTERVAL;
 use mesh::transport::{PodFit, PodRule, Sharing};
 
-use super::Pooled;
+use super::pooled::Pooled;
 use super::slot::{Member, SlotState};
 
 /// Returns the position of one of the pods.

@@ -10,6 +10,7 @@ use mesh::transport::{Demand, Grade, RemoteCall, Traffic};
 use tokio::time::{sleep, timeout};
 
 use super::*;
+use crate::http2::Pings;
 
 const TCP: Traffic = Traffic::Tcp { open: 1 };
 const GRADES: [Grade; 3] = [Grade::Near, Grade::Clean, Grade::Lossy];

@@ -1,23 +1,12 @@
-//! Moves a first attempt to the nearest clusters, and enters its result into its destination's
-//! [`DistanceAccount`](mesh::request::DistanceAccount).
+//! Moves a first attempt to the nearest clusters.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
-use mesh::request::{Answer, Distance, DistanceFacts, Pick, Target, place};
+use mesh::request::{DistanceFacts, Pick, Target, place};
 
 use super::Attempts;
+use super::distance_entry::DistanceEntry;
 use super::selected::SelectedTarget;
-use crate::outbound::targets::destinations::Destination;
-
-/// The entry of one attempt that had a choice between nearer and farther clusters.
-pub(super) struct DistanceEntry {
-    destination: Arc<Destination>,
-    distance: Distance,
-    /// Set for a request until its result is known. If it is dropped before, its client has given up.
-    is_awaited: AtomicBool,
-}
 
 impl Attempts<'_> {
     /// Returns the pick that the attempt takes instead of `picked`, and its entry. Later attempts take what the load
@@ -35,8 +24,7 @@ impl Attempts<'_> {
         });
         let Some((moved, distance)) = placed else { return (picked, None) };
 
-        let destination = Arc::clone(&self.destination);
-        (moved.unwrap_or(picked), Some(DistanceEntry { destination, distance, is_awaited: self.is_request.into() }))
+        (moved.unwrap_or(picked), Some(DistanceEntry::new(&self.destination, distance, self.is_request)))
     }
 
     /// Whether a first attempt would now go to a nearer cluster. The gateways report their round trips only when the
@@ -59,30 +47,5 @@ impl Attempts<'_> {
             load: &|target: &Target| self.load_of(target, now),
             round_trip: &|cluster| self.engine.remote_dialer.gateways.round_trip(cluster),
         })
-    }
-}
-
-impl DistanceEntry {
-    /// Notes the result of the attempt, and for a request that was served how long it took.
-    pub(super) fn record(&self, answer: Answer, took: Option<Duration>) {
-        self.is_awaited.store(false, Ordering::Relaxed);
-        if answer == Answer::Void {
-            return;
-        }
-
-        let now = Instant::now();
-        let mut account = self.destination.spillover.distances();
-        account.record_outcome(self.distance, answer, now);
-        if let Some(took) = took.filter(|_| answer == Answer::Served) {
-            account.record_latency(self.distance, took, now);
-        }
-    }
-}
-
-impl Drop for DistanceEntry {
-    fn drop(&mut self) {
-        if *self.is_awaited.get_mut() {
-            self.record(Answer::Abandoned, None);
-        }
     }
 }

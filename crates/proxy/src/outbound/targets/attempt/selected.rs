@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use mesh::request::{Answer, FlowEnd, Health, Target};
 
-use super::distance::DistanceEntry;
+use super::distance_entry::DistanceEntry;
 use crate::error::UpstreamError;
 use crate::outbound::remote::group::RemoteGroup;
 use crate::outbound::target_key::TargetKey;
