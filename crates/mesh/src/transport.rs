@@ -23,6 +23,7 @@ mod rivals;
 mod selection;
 mod sharing;
 mod silence;
+mod spread;
 mod stalled;
 mod takeover;
 mod window;
@@ -53,6 +54,7 @@ pub use rivals::{Greeting, Rivals};
 pub use selection::{Candidate, PodFit, PoolState, Selection, Waiter, select, should_dial_ahead};
 pub use sharing::{Demand, PodRule, REMOTE_STREAMS_MAX, RemoteCall, Sharing, Traffic, sharing};
 pub use silence::{DialDelay, Silence, overdue_after};
+pub use spread::{PickPod, PodChoice, PodSearch, PodUse, PodUses, Spread, Steering};
 pub use stalled::{STALL_MIN, STALL_URGENT, StalledFlow, stalled_to_reset};
 pub use takeover::{Callers, TAKEOVER_WAIT_MAX, awaited_callers};
 pub use window::{

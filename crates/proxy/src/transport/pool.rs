@@ -1,7 +1,7 @@
 //! Shared connections: how many there are per destination, and which of them gets the next call.
 //!
 //! A [`Pool`] knows no protocol. [`Pool::get`] asks [`mesh::transport::sharing`] how the call may share, chooses a pod
-//! ([`spread`]), and then takes or dials a connection as [`mesh::transport::select`] says.
+//! ([`mesh::transport::Spread`]), and then takes or dials a connection as [`mesh::transport::select`] says.
 
 mod acquire;
 mod aging;
@@ -25,7 +25,6 @@ mod reported_paths;
 mod routes;
 mod servers;
 mod slot;
-mod spread;
 pub mod tunnel_lease;
 
 use std::collections::HashMap;
@@ -44,7 +43,6 @@ pub(crate) use acquire::{DialOrder, PoolRequest};
 pub(crate) use aging::Upkeep;
 pub use pooled::Pooled;
 pub use slot::Lease;
-pub(crate) use spread::{PickPod, PodChoice};
 
 /// Shared connections by destination.
 pub(crate) struct Pool<K, C> {

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use mesh::model::{Balancer, Protocol, SpiffeId, View};
 use mesh::request::{Failure, RouteDecision, RouteOutcome, Target};
 use mesh::timers::AVOIDED_FOR_TCP;
+use mesh::transport::{PickPod, PodChoice};
 use tokio_util::sync::CancellationToken;
 
 use crate::error::UpstreamError;
@@ -31,7 +32,7 @@ use crate::records::access::{AttemptedServer, INTRODUCTION, Party, Record, Serve
 use crate::records::metrics::MetricEvent;
 use crate::transport::pool::local::LocalKey;
 use crate::transport::pool::peer::PeerConnection;
-use crate::transport::pool::{PickPod, PodChoice, PoolRequest, Pooled, dial, origin};
+use crate::transport::pool::{PoolRequest, Pooled, dial, origin};
 use crate::udp::side_channel::DatagramChannel;
 
 /// An open connection to a server, over which nothing but [`EarlyData`] was sent yet.

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use identity::Credentials;
 use mesh::model::SpiffeId;
 use mesh::request::blame;
+use mesh::transport::PodChoice;
 use tokio_util::sync::CancellationToken;
 
 use super::group::RemoteGroup;
@@ -16,10 +17,10 @@ use crate::error::UpstreamError;
 use crate::http2::Settings;
 use crate::io::stream::BoxFuture;
 use crate::outbound::Paths;
+use crate::transport::pool::DialOrder;
 use crate::transport::pool::dial::{self, Lateness, RemoteKey, RemoteRequest};
 use crate::transport::pool::gateways::Gateways;
 use crate::transport::pool::peer::PeerConnection;
-use crate::transport::pool::{DialOrder, PodChoice};
 
 /// Opens connections to servers in other clusters; clones share it.
 #[derive(Clone)]

@@ -8,7 +8,7 @@ use http::header::{ACCEPT, CONTENT_LENGTH, CONTENT_TYPE};
 use http::{HeaderName, HeaderValue, request};
 use mesh::model::{Protocol, SpiffeId};
 use mesh::request::{Failure, RouteDecision, Target};
-use mesh::transport::{Demand, Traffic};
+use mesh::transport::{Demand, PodChoice, Traffic};
 
 use super::outgoing::OutgoingRequest;
 use crate::error::UpstreamError;
@@ -26,7 +26,7 @@ use crate::transport::pool::direct::Negotiation;
 use crate::transport::pool::local::LocalKey;
 use crate::transport::pool::origin::DialTarget;
 use crate::transport::pool::peer::PeerConnection;
-use crate::transport::pool::{Lease, PodChoice, PoolRequest};
+use crate::transport::pool::{Lease, PoolRequest};
 
 /// A connection on which one request may be sent.
 pub(crate) enum Upstream {

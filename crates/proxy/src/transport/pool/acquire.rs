@@ -4,16 +4,16 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use mesh::model::ConnectionPool;
-use mesh::timers::BACKOFF_FIRST;
+use mesh::timers::{BACKOFF_FIRST, POD_SEARCH_INTERVAL};
 use mesh::transport::{
-    Candidate, Demand, PodFit, PodRule, PoolState, Selection, Sharing, Waiter, select, sharing, should_dial_ahead,
+    Candidate, Demand, PodChoice, PodFit, PodRule, PodSearch, PoolState, Selection, Sharing, Spread, Steering, Waiter,
+    select, sharing, should_dial_ahead,
 };
 use tokio::sync::oneshot;
 
 use super::aging::Upkeep;
 use super::pooled::Pooled;
 use super::slot::{Lease, Member, Slot, SlotState};
-use super::spread::{PodChoice, Spread};
 use crate::error::UpstreamError;
 use crate::http2::Pings;
 
@@ -41,7 +41,7 @@ impl<'a> PoolRequest<'a> {
 }
 
 /// What the gateway of another cluster must know to pick the pod of a connection.
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub(crate) struct DialOrder {
     /// It picks one of these only if it has no other.
     pub(crate) avoided_pods: Vec<String>,
@@ -103,7 +103,7 @@ where
     Ok(lease)
 }
 
-impl<C: Pooled> Caller<'_, C> {
+impl<'a, C: Pooled> Caller<'a, C> {
     /// Carries out steps until the call has a connection.
     async fn wait<F>(
         &mut self,
@@ -166,13 +166,13 @@ impl<C: Pooled> Caller<'_, C> {
         let state = &mut *slot.state.lock();
         state.follow(Upkeep::of(request.demand, sharing, request.limits, request.pings));
         state.refresh(now, sharing);
-        request.pods.follow_count(state);
+        state.follow_pod_count(request.pods.count);
 
         // A pod that does not answer must not make each flow wait for it.
         let is_stuck =
             || state.failed.is_some() || (!state.dials.is_empty() && now - state.progressed_at >= sharing.patience);
         let is_late = self.waiter.is_late || (sharing.pod == PodRule::Required && is_stuck());
-        let spread = Spread::of(state, &request.pods, sharing, is_late, now);
+        let spread = self.spread(state, is_late, now);
 
         let waiting = state.waiting + usize::from(!self.is_counted);
         let pool = PoolState { waiting, unknown_pods: spread.unknown_pods, ..pool_state(state) };
@@ -181,7 +181,7 @@ impl<C: Pooled> Caller<'_, C> {
 
         if let Selection::Use(index) = selection {
             // A request does not wait for its pod, but the next one should find a connection there.
-            let has_missed = spread.fit(&state.members[index]) != PodFit::Chosen;
+            let has_missed = spread.fit(state.members[index].connection.pod()) != PodFit::Chosen;
             drop(connections);
             let lease = slot.lease(state, index, sharing);
             return Step::Use(lease, self.dial_ahead(state, &spread, has_missed, now));
@@ -203,6 +203,12 @@ impl<C: Pooled> Caller<'_, C> {
         step
     }
 
+    fn spread(&self, state: &SlotState<C>, is_late: bool, now: Instant) -> Spread<'a> {
+        let is_exhausted = state.found_no_new_pod.is_some_and(|at| now - at < POD_SEARCH_INTERVAL);
+        let search = PodSearch { rule: self.sharing.pod, is_late, is_exhausted };
+        Spread::of(&self.request.pods, search, || state.pod_uses(search.rule, now))
+    }
+
     fn candidates(
         &self,
         state: &SlotState<C>,
@@ -211,7 +217,7 @@ impl<C: Pooled> Caller<'_, C> {
     ) -> impl Iterator<Item = Candidate> + Clone {
         state.members.iter().map(move |member: &Member<C>| Candidate {
             active: member.active(),
-            pod: spread.fit(member),
+            pod: if member.is_aside { PodFit::Shunned } else { spread.fit(member.connection.pod()) },
             has_room: member.connection.has_room(member.active()),
             is_heavy: self.sharing.avoids_bulk && !member.connection.is_light(),
             is_old: !member.life.is_young(now),
@@ -238,7 +244,7 @@ impl<C: Pooled> Caller<'_, C> {
     fn dial_after_own(&self) -> Option<Dial<C>> {
         let now = Instant::now();
         let state = &mut *self.slot.state.lock();
-        let spread = Spread::of(state, &self.request.pods, &self.sharing, false, now);
+        let spread = self.spread(state, false, now);
         self.dial_ahead(state, &spread, false, now)
     }
 
@@ -248,7 +254,7 @@ impl<C: Pooled> Caller<'_, C> {
         }
         state.subset = self.request.subset.map(str::to_owned);
 
-        let (for_pod, avoided_pods) = spread.steer(state, now);
+        let Steering { for_pod, avoided_pods } = spread.steer(&state.pod_uses(self.sharing.pod, now));
         state.dials.push(for_pod.clone());
         Dial { slot: Arc::clone(&self.slot), sharing: self.sharing, for_pod, avoided_pods }
     }

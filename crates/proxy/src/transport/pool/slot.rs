@@ -5,7 +5,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
-use mesh::transport::Sharing;
+use mesh::request::PODS_MAX;
+use mesh::transport::{PodRule, PodUse, PodUses, Sharing};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
@@ -27,7 +28,7 @@ pub(super) struct SlotState<C> {
     /// The connections that take new calls, the oldest first.
     pub(super) members: Vec<Member<C>>,
     /// Those that only finish their calls.
-    pub(super) retired: Vec<Weak<Leased<C>>>,
+    retired: Vec<Weak<Leased<C>>>,
     /// The dials under way, each with the pod for which it is meant.
     pub(super) dials: Vec<Option<String>>,
     /// The number of callers that wait.
@@ -41,7 +42,7 @@ pub(super) struct SlotState<C> {
     /// When a stream to the destination last carried bulk data, including on connections that have since closed.
     carried_bulk_at: Option<Instant>,
     /// The number of pods of the destination, as the last caller knew it.
-    pub(super) pod_count: usize,
+    pod_count: usize,
     pub(super) upkeep: Upkeep,
     /// The subset of the call that last dialled.
     pub(super) subset: Option<String>,
@@ -124,7 +125,7 @@ impl<C: Pooled> SlotState<C> {
     }
 
     /// Visits the members, and the retired connections that still have calls.
-    pub(super) fn for_each_open(&self, mut visit: impl FnMut(&Leased<C>)) {
+    fn for_each_open(&self, mut visit: impl FnMut(&Leased<C>)) {
         self.members.iter().for_each(|member| visit(member));
         self.retired.iter().filter_map(Weak::upgrade).for_each(|leased| visit(&leased));
     }
@@ -142,6 +143,32 @@ impl<C: Pooled> SlotState<C> {
     pub(super) fn refresh(&mut self, now: Instant, sharing: &Sharing) {
         self.retire(|member| !member.is_usable(now) || !member.life.has_calls_left(sharing));
         self.members.iter_mut().for_each(|member| member.is_aside = member.connection.is_set_aside());
+    }
+
+    /// Marks all connections as due for replacement if the group has gained pods that the pool has no room for. The new
+    /// pods then get their share of the requests too.
+    pub(super) fn follow_pod_count(&mut self, count: usize) {
+        if count > std::mem::replace(&mut self.pod_count, count).max(PODS_MAX) {
+            self.members.iter_mut().for_each(|member| member.life.outdate());
+        }
+    }
+
+    /// The pods to which a call could take a connection.
+    pub(super) fn pod_uses(&self, rule: PodRule, now: Instant) -> PodUses<'_> {
+        let mut pods = PodUses::new();
+        for member in self.members.iter().filter(|member| !member.is_aside) {
+            // A flow dials for its pod anyway if bulk data is in the way.
+            let is_clear = rule == PodRule::Required || member.active() == 0 || member.connection.is_light();
+            let last_used = member.last_used();
+            let pod = pods.entry(member.connection.pod()).or_insert(PodUse { calls: 0, last_used, is_covered: false });
+            pod.last_used = pod.last_used.max(last_used);
+            pod.is_covered |= is_clear && member.life.is_young(now);
+        }
+
+        let mut add = |pod: &str, calls| pods.get_mut(pod).into_iter().for_each(|pod| pod.calls += calls);
+        self.for_each_open(|leased| add(leased.connection.pod(), leased.active()));
+        self.dials.iter().flatten().for_each(|pod| add(pod, 1));
+        pods
     }
 
     /// Whether the destination has sent or received bulk data within [`BULK_MEMORY`].
@@ -183,7 +210,7 @@ impl<C> Leased<C> {
         self.active.load(Ordering::Relaxed)
     }
 
-    pub(super) fn last_used(&self) -> Instant {
+    fn last_used(&self) -> Instant {
         *self.last_used.lock()
     }
 }

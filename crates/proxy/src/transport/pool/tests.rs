@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use mesh::model::ConnectionPool;
 use mesh::request::ShunnedPods;
-use mesh::transport::{Demand, Grade, RemoteCall, Traffic};
+use mesh::transport::{Demand, Grade, PodChoice, RemoteCall, Traffic};
 use tokio::time::{sleep, timeout};
 
 use super::*;

@@ -3,6 +3,7 @@
 use std::time::Instant;
 
 use mesh::request::{Health, Load, Obstacle, ShunnedPods, Target, TieBreak, best_pod, passes_over, pick_pod};
+use mesh::transport::PodChoice;
 
 use super::Attempts;
 use super::selected::SelectedTarget;
@@ -11,7 +12,7 @@ use crate::outbound::remote::group::{Pod, RemoteGroup};
 use crate::outbound::target_key::TargetKey;
 use crate::outbound::targets::judge::Judge;
 use crate::outbound::targets::spillover::Verdicts as _;
-use crate::transport::pool::{DialOrder, PodChoice};
+use crate::transport::pool::DialOrder;
 
 impl Attempts<'_> {
     /// A group is as usable as its best pod.
