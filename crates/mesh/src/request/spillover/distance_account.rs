@@ -46,7 +46,7 @@ pub struct DistanceAccount {
     recent_work: f64,
     /// When that was last measured.
     timed_at: Option<Instant>,
-    /// The same for an application without a queue, as well as that is known.
+    /// How long an application takes without a queue, as well as that is known.
     usual_work: f64,
     work_samples: u32,
     /// How much nearer the nearest clusters are than the next.
@@ -71,24 +71,24 @@ pub enum Strain {
 impl DistanceAccount {
     /// Whether a call that would go to a farther cluster moves to the nearest. `draw` is random, from 0 to 1.
     pub fn moves_call(&mut self, now: Instant, draw: f64) -> bool {
+        if self.strain(now).is_some() {
+            self.held_back = 1.0;
+            return false;
+        }
+
         let is_excused = self.near.failure_share() > TOLERATED_LOSS && self.far.failure_share() > TOLERATED_LOSS;
-        self.strain(now).is_none() && draw >= self.held_back.max(if is_excused { PROBED_SHARE } else { 0.0 })
+        draw >= self.held_back.max(if is_excused { PROBED_SHARE } else { 0.0 })
     }
 
     /// Why no call moves at the moment.
     pub fn strain(&mut self, now: Instant) -> Option<Strain> {
         self.forget(now);
         let excess = (self.near.failures - self.excused_failures()).max(0.0) + self.timeouts;
-        let strain = if excess > self.near.calls * TOLERATED_LOSS + EXCESS_MAX {
+        if excess > self.near.calls * TOLERATED_LOSS + EXCESS_MAX {
             Some(Strain::Failing)
         } else {
             (self.recent_work > self.tolerated_work()).then_some(Strain::Slow)
-        };
-
-        if strain.is_some() {
-            self.held_back = 1.0;
         }
-        strain
     }
 
     /// Notes the end of a call. A timeout counts as abandoned.
@@ -143,6 +143,7 @@ impl DistanceAccount {
         self.near.scale(kept);
         self.far.scale(kept);
         self.timeouts *= kept;
+        self.recent_work = self.usual_work + (self.recent_work - self.usual_work) * kept;
         self.held_back = (self.held_back - pause.as_secs_f64() / RETURN_SECONDS).max(0.0);
     }
 }
@@ -155,5 +156,29 @@ impl Tally {
 
     fn failure_share(&self) -> f64 {
         if self.calls > 0.0 { self.failures / self.calls } else { 0.0 }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_caller_that_returns_after_a_pause_holds_nothing_against_the_nearest_cluster() {
+        let near = Distance { is_nearest: true, round_trip: Duration::ZERO, lead: Duration::from_millis(50) };
+        let start = Instant::now();
+
+        for (answer, millis, expected) in [(Answer::Served, 900, Strain::Slow), (Answer::Failed, 100, Strain::Failing)]
+        {
+            let mut account = DistanceAccount::default();
+            (0..100).for_each(|_| account.record_latency(near, Duration::from_millis(100), start));
+            for _ in 0..20 {
+                account.record_outcome(near, answer, start);
+                account.record_latency(near, Duration::from_millis(millis), start);
+            }
+
+            assert_eq!((account.strain(start), account.moves_call(start, 0.5)), (Some(expected), false));
+            assert!(account.moves_call(start + Duration::from_secs(120), 0.0));
+        }
     }
 }

@@ -58,6 +58,7 @@ fn a_near_cluster_in_trouble_gets_no_more_calls_than_the_load_balancer_gives_it(
         in_state(Condition::Avoided(Obstacle::WarmingUp)),
         in_state(Condition::Ejected(None)),
         Load { tried: true, ..Load::default() },
+        Load { capped: true, ..Load::default() },
     ] {
         let share = |millis| share_of_west(&decide(remote()), millis, load);
         assert!(share([Some(16), Some(290)]) <= share([None, None]).max(30), "{load:?}");
@@ -70,6 +71,7 @@ fn what_the_user_has_set_keeps_its_meaning() {
         let clusters = NAMES.iter().zip(weights).map(|(name, weight)| ClusterWeight { cluster: cluster(name), weight });
         ClusterTraffic { tiers: vec![ClusterTier { clusters: clusters.collect() }], ..ClusterTraffic::default() }
     };
+    let only_north = ClusterTraffic { import_from: Some([cluster("north")].into()), ..ClusterTraffic::default() };
     let weighted = ClusterTraffic { mode: ClusterMode::Weighted, ..ClusterTraffic::default() };
     let policy = TrafficPolicy { locality: LocalityPolicy::Distribute { rules: Vec::new() }, ..Default::default() };
 
@@ -77,6 +79,7 @@ fn what_the_user_has_set_keeps_its_meaning() {
         ("one tier", decide(remote().clusters("api", tier([None; 2]))), 50),
         ("the weighted mode", decide(remote().clusters("api", weighted)), 50),
         ("weights", decide(remote().clusters("api", tier([Some(0), Some(1)]))), 0),
+        ("importFrom", decide(remote().clusters("api", only_north)), 0),
         ("a drain", decide(remote().draining("west", 0)), 0),
         ("local pods", decide(remote().local("api", 1)), 0),
         ("localities", RouteDecision { policy: Arc::new(policy), ..decide(remote()) }, 50),
