@@ -69,7 +69,7 @@ async fn explain(
     }
     if debug_request.udp {
         let decision = outbound.explain_datagrams(request).await;
-        return Ok(debug::describe_route(outbound, &debug_request, &decision, false, age(client)));
+        return Ok(debug::describe_route(outbound, &debug_request, &decision, false, age(client)).await);
     }
     let plain = outbound.decide(&request.host, request.port).await;
     let tls = request.sni.is_some() && !debug_request.http;
@@ -79,7 +79,7 @@ async fn explain(
         (_, true) => outbound.explain(request).await,
         (false, false) => plain,
     };
-    let mut answer = debug::describe_route(outbound, &debug_request, &decision, http, age(client));
+    let mut answer = debug::describe_route(outbound, &debug_request, &decision, http, age(client)).await;
     if host_ignored {
         let why = "this sidecar is an explicit proxy, which routes by the URL and ignores the Host header";
         answer.because.push(why.to_owned());

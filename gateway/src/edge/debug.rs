@@ -91,7 +91,7 @@ impl Edge {
         let admission = Raw::new(&debug::describe_policy(&view, &workload, &described, port, scheme, limits));
         Ok(Explanation {
             admission: Some(admission),
-            ..debug::describe_route(&self.outbound, &described, &decision, http, None)
+            ..debug::describe_route(&self.outbound, &described, &decision, http, None).await
         })
     }
 }

@@ -94,7 +94,7 @@ impl DebugRequest {
 
 /// The route. `http` tells whether it was decided as a request or as a connection, `age` (ms) is the time since the
 /// last message of the agent, if it is disconnected.
-pub fn describe_route(
+pub async fn describe_route(
     outbound: &Outbound,
     debug_request: &DebugRequest,
     decision: &RouteDecision,
@@ -102,13 +102,14 @@ pub fn describe_route(
     age: Option<u64>,
 ) -> Explanation {
     let ExplainRequest { host, port, .. } = &debug_request.request;
+    let distances = outbound.distances(decision).await;
     Explanation {
         host: host.clone(),
         port: *port,
         age_ms: age,
         request: http.then(|| debug_request.request_line()),
         decision: decision.into(),
-        because: [reason_texts(&decision.reasons), outbound.distances(decision), outbound.troubles(decision)].concat(),
+        because: [reason_texts(&decision.reasons), distances, outbound.troubles(decision)].concat(),
         division: None,
         admission: None,
         home: reported_home(&outbound.0.view(), decision),

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use admin_api::proxy::{Division, EndpointRow, PoolEntry, StreamRow};
+use futures_util::future::join_all;
 use mesh::request::{
-    Condition, ConnectionFacts, EntryPoint, Health, RouteDecision, RouteOutcome, Strain, condition, describe_distances,
-    orders_by_distance,
+    Condition, ConnectionFacts, EntryPoint, Health, RouteDecision, RouteOutcome, Strain, Target, condition,
+    describe_distances, orders_by_distance,
 };
 
 use super::Outbound;
@@ -117,10 +118,13 @@ impl Outbound {
     }
 
     /// Sentences on the order of the clusters among which distance decides.
-    pub(super) fn distances(&self, decision: &RouteDecision) -> Vec<String> {
+    pub(super) async fn distances(&self, decision: &RouteDecision) -> Vec<String> {
         let RouteOutcome::Forward { tiers } = &decision.outcome else { return Vec::new() };
         let Some(tier) = tiers.iter().find(|tier| orders_by_distance(decision, tier)) else { return Vec::new() };
-        let order = describe_distances(tier, &|cluster| self.0.remote_dialer.gateways.round_trip(cluster));
+
+        let gateways = &self.0.remote_dialer.gateways;
+        join_all(tier.targets.iter().filter_map(Target::cluster).map(|it| gateways.until_reported(it))).await;
+        let order = describe_distances(tier, &|cluster| gateways.round_trip(cluster));
 
         let strain = self.0.destinations.of(decision).spillover.distances().strain(std::time::Instant::now());
         let exception = strain.map(|strain| match strain {

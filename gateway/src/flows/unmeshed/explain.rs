@@ -24,6 +24,7 @@ pub(crate) async fn client(context: &ListenerContext, query: ExplainClient) -> R
     let client = context.identifier.if_known(source).await;
     let decision = context.outbound.decide(&request.request.host, request.request.port).await;
 
+    let route = describe_route(&context.outbound, &request, &decision, false, None).await;
     let view = context.views.borrow().clone();
     let admitted = decision.service.as_ref().ok_or(Reason::UnknownService);
     let admitted = admitted.and_then(|service| admit_unmeshed_client(&view, service, decision.port, &client));
@@ -35,7 +36,7 @@ pub(crate) async fn client(context: &ListenerContext, query: ExplainClient) -> R
         claim: client.as_ref().ok().map(|pod| ClientClaim::of_pod(pod).to_string()),
         unidentified: client.err().map(|why| why.to_string()),
         denied: admitted.err().map(|reason| reason.to_string()),
-        route: describe_route(&context.outbound, &request, &decision, false, None),
+        route,
     })
 }
 

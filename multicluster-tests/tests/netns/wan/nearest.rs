@@ -91,6 +91,10 @@ fn calls_go_to_the_near_cluster_while_it_serves() {
 fn calls_follow_the_round_trips_without_the_hub_and_not_a_download() {
     run_exclusively(|| {
         with_netns_fleet(FILE, async |scenario| {
+            step("a sidecar that has made no call knows the order");
+            let explained = scenario.ok(&["explain", "--from", "home/web", "--to", "api.default:9080"]).await;
+            assert!(explained.contains("ms), then sydney ("), "{explained}");
+
             until_share(scenario, "the near cluster serves", 95..=100).await;
             scenario.ok(&["fleet", "kill", "hub-1"]).await;
 
