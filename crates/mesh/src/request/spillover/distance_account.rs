@@ -27,6 +27,8 @@ const PROBED_SHARE: f64 = 0.02;
 const RECENT_WEIGHT_MIN: f64 = 0.125;
 /// After a pause of this many seconds, one call replaces that time. A client with few calls cannot wait for several.
 const RECENT_SECONDS: f64 = 3.0;
+/// Without any call, it is dropped after this time. If it faded instead, such a client would keep returning to a slow cluster.
+const RECENT_WORK_KEPT: Duration = Duration::from_secs(60);
 /// The weight of a call to a farther cluster in the usual work time.
 const FAR_WEIGHT: f64 = 1.0 / 16.0;
 /// The least weight of a call to the nearest clusters there. A queue that grows slowly must not become usual.
@@ -143,8 +145,11 @@ impl DistanceAccount {
         self.near.scale(kept);
         self.far.scale(kept);
         self.timeouts *= kept;
-        self.recent_work = self.usual_work + (self.recent_work - self.usual_work) * kept;
         self.held_back = (self.held_back - pause.as_secs_f64() / RETURN_SECONDS).max(0.0);
+
+        if self.timed_at.is_some_and(|at| now.saturating_duration_since(at) > RECENT_WORK_KEPT) {
+            self.recent_work = self.usual_work;
+        }
     }
 }
 
