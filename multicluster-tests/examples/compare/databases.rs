@@ -11,7 +11,7 @@ use multicluster_tests::{Scenario, step};
 use super::arguments::Arguments;
 use super::distance::Link;
 use super::envoy::{self, Hop};
-use super::report::{Report, Table};
+use super::report::{Report, Spread, Table};
 use super::requests::cpu_seconds;
 use super::rounds::shuffled;
 use super::setup::{ENVOY_CLIENT, EnvoySetup, OUR_CLIENT, OUR_WAN_PATH};
@@ -30,6 +30,8 @@ const TIMED_SIZE: usize = 16;
 const TIMED_PAUSE: Duration = Duration::from_millis(10);
 /// Timing takes this many times `--seconds`, so that the 99th percentile has enough queries.
 const TIMED_RUN: u64 = 2;
+/// How many large results one session selects in a row.
+const LARGE_RESULTS: usize = 8;
 
 /// A protocol, the sizes of its pools, and Envoy's ways to carry it.
 struct Traffic {
@@ -103,6 +105,7 @@ struct Run<'a> {
     ratios: [Table; 2],
     cpu: Table,
     p99: Table,
+    large: Table,
     timed: Table,
 }
 
@@ -115,6 +118,7 @@ pub(crate) async fn measure(scenario: &Scenario, arguments: &Arguments) -> Repor
         ratios: ["CPU, Isthmus ÷ Envoy over HTTP/2", "CPU, Isthmus ÷ Envoy as in Istio"].map(Table::new),
         cpu: Table::detail("each session has one query in flight"),
         p99: Table::new("p99 of a query, ms"),
+        large: Table::new("a result of 1 MB in a pool, ms"),
         timed: Table::detail("timed queries"),
     };
 
@@ -123,14 +127,15 @@ pub(crate) async fn measure(scenario: &Scenario, arguments: &Arguments) -> Repor
         for millis in ROUND_TRIPS_MS {
             step(&format!("databases, round {round} of {}: {millis} ms", arguments.rounds));
             run.measure_cpu(millis).await;
+            run.time_large_results(millis).await;
             for (name, trouble) in TROUBLES {
                 run.time_queries(&format!("{millis} ms, {name}"), millis, trouble).await;
             }
         }
     }
 
-    let Run { ratios, cpu, p99, timed, .. } = run;
-    Report { tables: ratios.into_iter().chain([p99, cpu, timed]).collect(), svg: None }
+    let Run { ratios, cpu, p99, large, timed, .. } = run;
+    Report { tables: ratios.into_iter().chain([p99, large, cpu, timed]).collect(), svg: None }
 }
 
 impl Run<'_> {
@@ -165,6 +170,21 @@ impl Run<'_> {
         let queries = period.queries.requests();
         self.cpu.add(case, "CPU µs a query", cpu_seconds(&used) * 1e6 / queries);
         self.cpu.add(case, "queries/s", queries / self.arguments.seconds as f64);
+    }
+
+    /// The small window that protects the other queries is the price of the first large result.
+    async fn time_large_results(&mut self, millis: u32) {
+        if !self.arguments.wants(&format!("{millis} ms, 1 MB")) {
+            return;
+        }
+        self.reconnect(&format!("{millis}ms,1000mbit")).await;
+
+        for hop in self.carriers(&POSTGRES) {
+            let took = self.open(&POSTGRES, hop, TIMED_SIZE, TIMED_PAUSE).await.time_large_results(LARGE_RESULTS).await;
+            let later = Spread::of(&took[1..]).expect("there are several").median;
+            self.large.add(&format!("{millis} ms, the first"), carrier(hop), took[0]);
+            self.large.add(&format!("{millis} ms, later ones"), carrier(hop), later);
+        }
     }
 
     async fn time_queries(&mut self, case: &str, millis: u32, trouble: Trouble) {

@@ -112,6 +112,12 @@ impl Postgres {
         Ok(session)
     }
 
+    /// Selects one value of 1 MB.
+    pub(super) async fn select_large(&mut self) -> Result<()> {
+        self.send(b'Q', b"SELECT repeat('x', 1000000)\0").await?;
+        self.read_until(b'Z').await
+    }
+
     /// Runs a `COPY` that outlasts any measurement, and counts its bytes.
     pub(super) async fn copy(&mut self, transfer: Transfer, bytes: &AtomicU64) -> Result<()> {
         let (statement, began) = match transfer {

@@ -73,6 +73,22 @@ impl Pool {
         self.tasks.spawn_on(copy, self.runtime.handle());
     }
 
+    /// Adds a session that selects 1 MB several times in a row, and returns the milliseconds of each.
+    pub(super) async fn time_large_results(&self, count: usize) -> Vec<f64> {
+        let address = self.address;
+        let select = async move {
+            let mut session = Postgres::open(address).await?;
+            let mut took = Vec::new();
+            for _ in 0..count {
+                let began = Instant::now();
+                session.select_large().await?;
+                took.push(began.elapsed().as_secs_f64() * 1e3);
+            }
+            Result::Ok(took)
+        };
+        self.runtime.handle().spawn(select).await.expect("no panic").expect("the results arrive")
+    }
+
     /// Measures the next `time`. Any error ends the benchmark.
     pub(super) async fn watch(&mut self, time: Duration) -> Period {
         self.took.lock().clear();

@@ -30,7 +30,7 @@ ALTER TABLE accounts ADD PRIMARY KEY (id)
 CREATE TABLE imported (line text)
 SQL
 $as postgres -F -D "$data" -h '*' -k '' -p {POSTGRES_PORT} -c max_connections=200 -c log_min_messages=panic &
-redis-server --port {REDIS_PORT} --protected-mode no --save '' &
+redis-server --port {REDIS_PORT} --protected-mode no --save '' --set-proc-title no &
 {echo} echo --port=ws=http:0.0.0.0:{WEBSOCKET_PORT} --port=stream=grpc:0.0.0.0:{GRPC_PORT} &
 exec nginx -c {here}/nginx.conf -g "pid {here}/$1.pid;"
 "#
