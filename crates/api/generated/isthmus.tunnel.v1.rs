@@ -146,6 +146,9 @@ pub struct Accepted {
     /// The round trip between the gateways in microseconds; 0 = unknown. Set by the source gateway.
     #[prost(uint32, tag = "11")]
     pub round_trip_us: u32,
+    /// The same without the time in queues.
+    #[prost(uint32, tag = "16")]
+    pub min_round_trip_us: u32,
     /// Numbers the connection between the gateways. Unlike `path`, it differs after a reconnect. Set by the source gateway.
     #[prost(uint64, tag = "12")]
     pub tunnel: u64,

@@ -232,6 +232,7 @@ async fn forward(
         ),
         link_rate: context.paths.link_rate(&request.cluster),
         round_trip_us: connection.rtt().as_micros().try_into().unwrap_or(u32::MAX),
+        min_round_trip_us: connection.min_rtt().as_micros().try_into().unwrap_or(u32::MAX),
         ..accepted
     };
 

@@ -247,6 +247,11 @@ impl Connection {
         corrected.unwrap_or_else(|| self.wire.quic().map_or_else(of_probes, quinn::Connection::rtt))
     }
 
+    /// The round-trip time without queues. Over TCP, only the smoothed one is known.
+    pub(crate) fn min_rtt(&self) -> Duration {
+        self.wire.quic().map_or_else(|| self.rtt(), quinn::Connection::min_rtt)
+    }
+
     /// Records that a probe was answered, and its RTT.
     pub(crate) fn record_probe_answer(&self, took: Duration) {
         self.probe_answered_at.set(Instant::now());
@@ -272,8 +277,7 @@ impl Connection {
 
     /// `has_heavy_loss` is the verdict on all connections of its path.
     pub(super) fn measure_link(&self, has_heavy_loss: bool, now: Instant) {
-        let rtt = self.rtt();
-        let min_rtt = self.wire.quic().map_or(rtt, quinn::Connection::min_rtt);
+        let (min_rtt, rtt) = (self.min_rtt(), self.rtt());
         let sample =
             LinkSample { min_rtt, rtt, own: self.flows.packet_counts(), peer: self.report().packets, has_heavy_loss };
         self.link.lock().observe(now, sample);

@@ -7,8 +7,6 @@ use std::time::Duration;
 const INITIAL_RANGE: (u32, u32) = (256 << 10, 4 << 20);
 /// Bytes per second for which that window is chosen: twice 1 Gbit/s.
 const INITIAL_RATE: u64 = 250_000_000;
-/// Bytes per second of a link that has not been filled yet, where a large window would harm others: 100 Mbit/s.
-const ASSUMED_RATE: u64 = 12_500_000;
 /// So many of those windows fit into the memory limit.
 const INITIAL_WINDOWS_IN_MEMORY: u64 = 256;
 /// The largest window of an HTTP/2 stream, in bytes.
@@ -18,9 +16,10 @@ const GROWN_TOTAL_MAX: u32 = 64 << 20;
 /// A flow that only its window limits reads two thirds of it in a round trip. With this many times that, its window grows.
 const GAIN: u64 = 4;
 
-/// A window that is kept small holds at least one frame, and what is read in this time. Busy proxies need that long to pass
-/// on a window update.
-const SHORT_QUEUE: (u32, Duration) = (64 << 10, Duration::from_millis(10));
+/// A window that is kept small holds at least one frame.
+const SHARED_WINDOW_MIN: u32 = 64 << 10;
+/// What busy proxies add to a round trip when they pass on data and its window update.
+const PROXY_DELAY: Duration = Duration::from_millis(4);
 
 /// What the streams of one HTTP/2 connection have needed lately.
 #[derive(Debug, Clone, Copy)]
@@ -44,11 +43,19 @@ pub fn initial_window_across_clusters(round_trip: Duration, memory_limit: u64, l
     in_flight(rate, round_trip).min(affordable).clamp(INITIAL_RANGE.0, INITIAL_RANGE.1)
 }
 
-/// The window with which a transfer begins among several TCP flows, which cannot leave their connection. It is twice what the
-/// link carries in a round trip, so that they do not wait behind a first window that was meant for a much faster link.
-pub fn initial_window_among_flows(initial: u32, round_trip: Duration, link_rate: Option<u64>) -> u32 {
-    let per_round_trip = bytes_in(link_rate.unwrap_or(ASSUMED_RATE), round_trip);
-    per_round_trip.saturating_mul(2).max(INITIAL_RANGE.0).min(initial)
+/// The first window of a connection with several TCP flows. They cannot leave it, so they wait behind whatever part of a
+/// transfer's window the link cannot carry yet. It therefore begins small, unless the gateways know the `link_rate`.
+pub fn first_window_among_flows(initial: u32, round_trip: Duration, link_rate: Option<u64>) -> u32 {
+    let per_round_trip = bytes_in(link_rate.unwrap_or(0), round_trip);
+    per_round_trip.saturating_mul(2).max(SHARED_WINDOW_MIN).min(initial)
+}
+
+/// The next window of such a connection, about once in a round trip. `initial` is the window of a single flow.
+///
+/// It shrinks only beside bulk data, and slowly, so that the next transfer begins with what the last one has found.
+pub fn window_among_flows(initial: u32, current: u32, demand: &WindowDemand) -> u32 {
+    let least = if demand.shares_with_bulk { current / 4 * 3 } else { current };
+    shared_window(current, demand).max(least).min(largest_window(demand.streams).max(initial))
 }
 
 /// The next stream window of a connection that began with `initial`. It at most halves when less is read, because a reader
@@ -67,15 +74,11 @@ pub fn window_for_path(initial: u32, current: u32, demand: &WindowDemand) -> u32
 }
 
 /// Twice what the link carries in a round trip, so that the other streams wait for one more round trip at most. While the
-/// window itself is the limit, it doubles.
+/// window itself is the limit, that is up to twice the window.
 fn shared_window(current: u32, demand: &WindowDemand) -> u32 {
-    let carried_in = |time: Duration| bytes_in(demand.bytes_per_second, time);
-    let per_round_trip = carried_in(demand.round_trip);
-    if per_round_trip >= current / 5 * 3 {
-        return current.saturating_mul(2);
-    }
+    let per_round_trip = bytes_in(demand.bytes_per_second, demand.round_trip + PROXY_DELAY);
+    let needed = per_round_trip.saturating_mul(2).min(current.saturating_mul(2)).max(SHARED_WINDOW_MIN);
 
-    let needed = per_round_trip.saturating_mul(2).max(carried_in(SHORT_QUEUE.1)).max(SHORT_QUEUE.0);
     // A steady flow causes no changes.
     if needed.abs_diff(current) <= current / 8 { current } else { needed.max(current / 4) }
 }
@@ -161,12 +164,30 @@ mod tests {
                     &WindowDemand { bytes_per_second, round_trip, streams, shares_with_bulk: true },
                 )
             };
-            (0..8).fold(initial, next) >> 10
+            (0..16).fold(initial, next) >> 10
         };
 
-        assert_eq!([20, 100, 2000].map(|mbit| settled_kib(mbit, 3, 4, 1 << 20)), [64, 122, 2441]);
-        assert_eq!([64 << 10, 4 << 20].map(|initial| settled_kib(100, 80, 4, initial)), [2048, 1953]);
+        assert_eq!([20, 100, 2000].map(|mbit| settled_kib(mbit, 3, 4, 1 << 20)), [64, 170, 3417]);
+        for initial in [64 << 10, 4 << 20] {
+            assert!((1800..=2300).contains(&settled_kib(100, 80, 4, initial)), "from {initial}");
+        }
         assert_eq!(settled_kib(20, 3, 1, 1 << 20), 1024, "nothing waits behind it");
+    }
+
+    #[test]
+    fn among_flows_a_window_grows_from_the_smallest_and_stays_when_the_transfer_ends() {
+        let round_trip = Duration::from_millis(80);
+        let next = |window: &mut u32, mbit: u64| {
+            let bytes_per_second = (u64::from(*window) * 1000 / 80).min(mbit * 125_000);
+            let demand = WindowDemand { bytes_per_second, round_trip, streams: 17, shares_with_bulk: mbit > 1 };
+            *window = window_among_flows(4 << 20, *window, &demand);
+            Some(*window >> 10)
+        };
+
+        let first = |link_rate| first_window_among_flows(4 << 20, round_trip, link_rate);
+        let kib = Vec::from_iter([100, 100, 100, 100, 100, 100, 1, 1, 20, 20].into_iter().scan(first(None), next));
+        assert_eq!(kib, [128, 256, 512, 1024, 2048, 2048, 2048, 2048, 1536, 1152]);
+        assert_eq!(first(Some(12_500_000)), 2_000_000);
     }
 
     #[test]

@@ -36,6 +36,7 @@ where
         let (parts, body) = request.into_parts();
         if settings.follows_keep_alive && parts.method == Method::CONNECT {
             connection.liveness.set_pings(Pings::of_headers(&parts.headers).or(settings.pings));
+            connection.meter.read_round_trip_header(&parts.headers);
         }
         let request = Request::from_parts(parts, ());
         let (meter, in_use) = (connection.meter.clone(), Arc::new(connection.streams.enter()));

@@ -1,12 +1,16 @@
 //! What the streams of one connection transfer: its window follows what they read, and pools keep requests away from bulk.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
+use http::{HeaderMap, HeaderName, HeaderValue};
 use mesh::transport::{DecayingByteCount, FlowClass, Uploads};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
+
+/// On a CONNECT to another cluster: the lowest round trip between the gateways, in microseconds.
+const ROUND_TRIP: HeaderName = HeaderName::from_static("x-isthmus-round-trip");
 
 /// A connection with the smallest window needs no timer until its readers have taken this many bytes.
 const WAKING_BYTES: u64 = 32 << 10;
@@ -23,14 +27,24 @@ const TRANSFER_BYTES: u64 = 64 << 10;
 #[derive(Debug, Clone, Default)]
 pub(crate) struct ConnectionMeter(Arc<Counts>);
 
+/// How much a connection's readers had taken at some time.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct ReadMark {
+    pub(super) at: tokio::time::Instant,
+    pub(super) bytes: u64,
+}
+
 #[derive(Debug, Default)]
 struct Counts {
     read: AtomicU64,
     has_read_enough: Notify,
+    read_enough_at: Mutex<Option<ReadMark>>,
+    has_second_flow: Notify,
     readers: AtomicUsize,
     bulk: Mutex<Option<DecayingByteCount>>,
     was_shared: AtomicBool,
     has_flows: AtomicBool,
+    link_round_trip: OnceLock<Duration>,
     has_sent_bulk: AtomicBool,
     has_cancelled_upload: AtomicBool,
     has_unconfirmed_upload: AtomicBool,
@@ -47,18 +61,46 @@ impl ConnectionMeter {
         StreamMeter { connection: self.clone(), is_reader: true, piece: None, total: 0, has_ended: false }
     }
 
-    /// Like [`Self::reader`], for a TCP flow. The second one makes a change of the window due.
+    /// Like [`Self::reader`], for a TCP flow.
     pub(super) fn flow_reader(&self) -> StreamMeter {
         let reader = self.reader();
         self.0.has_flows.store(true, Ordering::Relaxed);
         if self.readers() == 2 {
-            self.0.has_read_enough.notify_one();
+            self.0.has_second_flow.notify_one();
         }
         reader
     }
 
+    /// Resolves when the connection has several flows.
+    pub(super) async fn second_flow(&self) {
+        while !self.has_several_flows() {
+            self.0.has_second_flow.notified().await;
+        }
+    }
+
     pub(super) fn has_several_flows(&self) -> bool {
         self.0.has_flows.load(Ordering::Relaxed) && self.readers() > 1
+    }
+
+    /// The lowest round trip between the gateways, if this end knows it. A handshake takes much longer on a busy machine.
+    pub(super) fn link_round_trip(&self) -> Option<Duration> {
+        self.0.link_round_trip.get().copied()
+    }
+
+    pub(crate) fn set_link_round_trip(&self, round_trip: Duration) {
+        self.0.link_round_trip.get_or_init(|| round_trip);
+    }
+
+    /// The header by which a client tells its server [`Self::link_round_trip`].
+    pub(crate) fn round_trip_header(&self) -> Option<(HeaderName, HeaderValue)> {
+        Some((ROUND_TRIP, u64::try_from(self.link_round_trip()?.as_micros()).ok()?.into()))
+    }
+
+    /// Takes the value of that header.
+    pub(crate) fn read_round_trip_header(&self, headers: &HeaderMap) {
+        if let Some(micros) = headers.get(ROUND_TRIP).and_then(|value| value.to_str().ok()?.parse().ok()) {
+            self.set_link_round_trip(Duration::from_micros(micros));
+        }
     }
 
     /// For the sending direction of one stream.
@@ -106,7 +148,13 @@ impl ConnectionMeter {
 
     /// The bytes that were read since the last call.
     pub(super) fn take_read(&self) -> u64 {
+        *self.0.read_enough_at.lock() = None;
         self.0.read.swap(0, Ordering::Relaxed)
+    }
+
+    /// Since when [`Self::has_read_enough`] holds.
+    pub(super) fn read_enough_at(&self) -> Option<ReadMark> {
+        *self.0.read_enough_at.lock()
     }
 
     /// Resolves when enough was read since [`ConnectionMeter::take_read`] to be worth measuring.
@@ -158,9 +206,11 @@ impl StreamMeter {
     pub(crate) fn add(&mut self, count: usize) {
         self.total += count as u64;
         if self.is_reader {
-            let Counts { read, has_read_enough, .. } = &*self.connection.0;
+            let Counts { read, has_read_enough, read_enough_at, .. } = &*self.connection.0;
             let before = read.fetch_add(count as u64, Ordering::Relaxed);
             if before < WAKING_BYTES && before + count as u64 >= WAKING_BYTES {
+                *read_enough_at.lock() =
+                    Some(ReadMark { at: tokio::time::Instant::now(), bytes: before + count as u64 });
                 has_read_enough.notify_one();
             }
         } else if self.total >= TRANSFER_BYTES {

@@ -3,8 +3,11 @@
 
 use std::time::Duration;
 
+use futures_util::future::OptionFuture;
 use mesh::request::next_window;
-use mesh::transport::{WindowDemand, initial_window_among_flows, window_after_first_flight, window_for_path};
+use mesh::transport::{
+    WindowDemand, first_window_among_flows, window_after_first_flight, window_among_flows, window_for_path,
+};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
@@ -14,8 +17,12 @@ use crate::overload::pressure;
 
 /// The time for which `next_window` expects the bytes that were read.
 const INTERVAL: Duration = Duration::from_millis(500);
-/// The shortest interval, for streams that may have to wait behind each other.
-const SHARED_INTERVAL_MIN: Duration = Duration::from_millis(100);
+/// The shortest measurement among several flows, where one takes a round trip.
+const SHARED_INTERVAL_MIN: Duration = Duration::from_millis(20);
+/// The same once a transfer fills the link. A burst in a shorter one would pass for a faster link.
+const STEADY_INTERVAL_MIN: Duration = Duration::from_millis(200);
+/// A measurement among several flows has seen a transfer if it has this many bytes.
+const BULK_READ: u64 = 48 << 10;
 /// HTTP/2 changes settings one at a time. A change is tried again after this time.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -29,6 +36,8 @@ enum Phase {
     /// The window has its initial size on a long path, where a transfer may end before a full measurement does. The
     /// window can therefore double half a round trip after readers become busy.
     Ready,
+    /// Several flows share the connection. Each time that they have read enough, it follows the next round trip.
+    AmongFlows,
     /// Memory is tight, and it has the smallest size. It grows as soon as readers become busy.
     Smallest,
     /// It follows what is read in each interval.
@@ -40,15 +49,15 @@ enum Phase {
 /// The window of the streams of one connection.
 #[derive(Debug)]
 pub(super) struct StreamWindow {
-    /// Its size while little is read.
     initial: u32,
-    /// That size for a single flow or for requests.
-    initial_alone: u32,
-    link_rate: Option<u64>,
     round_trip: Duration,
     keeps_queue_short: bool,
     /// Its size while memory is plentiful.
     full: u32,
+    /// What replaces `full` while several flows share the connection.
+    among_flows: u32,
+    /// The last transfer among several flows was limited by the link, and not by the window.
+    fills_link: bool,
     current: u32,
     phase: Phase,
     is_tight: watch::Receiver<bool>,
@@ -66,11 +75,11 @@ impl StreamWindow {
         let begins_tight = *is_tight.borrow_and_update();
         let mut window = Self {
             initial,
-            initial_alone: initial,
-            link_rate,
             round_trip,
             keeps_queue_short,
             full: initial,
+            among_flows: first_window_among_flows(initial, round_trip, link_rate),
+            fills_link: false,
             current: initial,
             phase: Phase::Fixed,
             is_tight,
@@ -89,10 +98,8 @@ impl StreamWindow {
         next_window(self.initial, 0, 0)
     }
 
-    /// How long a measurement takes. Streams that share a connection suffer from a large window until the next one ends.
-    fn interval(&self) -> Duration {
-        let is_shared = self.keeps_queue_short && self.meter.readers() > 1;
-        if is_shared { (4 * self.round_trip).clamp(SHARED_INTERVAL_MIN, INTERVAL) } else { INTERVAL }
+    fn is_among_flows(&self) -> bool {
+        self.keeps_queue_short && self.meter.has_several_flows()
     }
 
     /// Resolves when [`StreamWindow::update`] is due.
@@ -101,21 +108,30 @@ impl StreamWindow {
         let meter = self.meter.clone();
         let phase = self.phase;
         let round_trip = self.round_trip;
-        let interval = self.interval();
+        let shared_interval = if self.fills_link { STEADY_INTERVAL_MIN } else { SHARED_INTERVAL_MIN };
+
+        // The window must be small before the second flow can begin a transfer.
+        let is_alone = self.keeps_queue_short && matches!(phase, Phase::Resting | Phase::Ready | Phase::Measuring);
+        let of_flows = (is_alone && !self.is_among_flows()).then(|| self.meter.clone());
+        let is_joined = async move { OptionFuture::from(of_flows.as_ref().map(ConnectionMeter::second_flow)).await };
 
         let due = async move {
             let delay = match phase {
                 Phase::Fixed => std::future::pending().await,
                 Phase::Resting => {
                     meter.has_read_enough().await;
-                    interval
+                    INTERVAL
                 }
                 Phase::Ready => {
                     meter.has_read_enough().await;
                     (round_trip / 2).min(INTERVAL)
                 }
+                Phase::AmongFlows => {
+                    meter.has_read_enough().await;
+                    round_trip.max(shared_interval)
+                }
                 Phase::Smallest => return meter.has_read_enough().await,
-                Phase::Measuring => interval,
+                Phase::Measuring => INTERVAL,
                 Phase::Retrying(_) => RETRY_INTERVAL,
             };
             // Boxed, because most connections never need it.
@@ -125,6 +141,7 @@ impl StreamWindow {
         async move {
             tokio::select! {
                 () = due => {}
+                Some(()) = is_joined => {}
                 // The sender is never dropped.
                 _ = is_tight.changed() => {}
             }
@@ -133,10 +150,9 @@ impl StreamWindow {
 
     /// Tells the connection its new window, by `set`.
     pub(super) fn update(&mut self, now: Instant, set: impl FnOnce(u32) -> Result<(), h2::Error>) {
-        self.follow_flows();
-
         let is_tight = *self.is_tight.borrow_and_update();
-        let is_first_look = self.phase == Phase::Ready && !is_tight;
+        let is_among_flows = self.is_among_flows();
+        let is_first_look = self.phase == Phase::Ready && !is_tight && !is_among_flows;
         let while_tight = match self.phase {
             Phase::Retrying(size) => size,
             Phase::Ready if is_first_look => {
@@ -144,10 +160,11 @@ impl StreamWindow {
                 self.full = window_after_first_flight(self.full, self.meter.take_read(), self.meter.readers());
                 self.current
             }
-            Phase::Fixed | Phase::Resting | Phase::Ready | Phase::Smallest | Phase::Measuring => self.measure(now),
+            _ => self.measure(now),
         };
 
-        let size = if is_tight { while_tight } else { self.full };
+        let full = if is_among_flows { self.among_flows } else { self.full };
+        let size = if is_tight { while_tight.min(full) } else { full };
         if size == self.current || set(size).is_ok() {
             self.settle(size, is_tight);
             if is_first_look {
@@ -158,31 +175,45 @@ impl StreamWindow {
         }
     }
 
-    /// Chooses the initial size for the flows that are open now.
-    fn follow_flows(&mut self) {
-        let initial = match self.keeps_queue_short && self.meter.has_several_flows() {
-            true => initial_window_among_flows(self.initial_alone, self.round_trip, self.link_rate),
-            false => self.initial_alone,
-        };
-        if self.full == std::mem::replace(&mut self.initial, initial) {
-            self.full = initial;
-        }
-    }
-
-    /// Ends an interval. Updates the full size, and returns the size for tight memory.
+    /// Ends an interval. Updates the sizes for plentiful memory, and returns the size for tight memory.
     fn measure(&mut self, now: Instant) -> u32 {
-        let elapsed = now.duration_since(self.measured_since).max(self.interval());
-        self.measured_since = now;
-        let read = u128::from(self.meter.take_read());
-        let read_in = |time: Duration| u64::try_from(read * time.as_millis() / elapsed.as_millis()).unwrap_or(u64::MAX);
+        let began = std::mem::replace(&mut self.measured_since, now);
+        let busy_since = self.meter.read_enough_at().filter(|_| self.phase == Phase::AmongFlows);
+        let read = self.meter.take_read();
+        let (read, elapsed) = match busy_since {
+            Some(mark) => (read.saturating_sub(mark.bytes), now.duration_since(mark.at).max(SHARED_INTERVAL_MIN)),
+            None => (read, now.duration_since(began).max(INTERVAL)),
+        };
+
+        let read = u128::from(read);
+        let read_in = |time: Duration| u64::try_from(read * time.as_micros() / elapsed.as_micros()).unwrap_or(u64::MAX);
         let demand = WindowDemand {
             bytes_per_second: read_in(Duration::from_secs(1)),
             round_trip: self.round_trip,
             streams: self.meter.readers(),
             shares_with_bulk: self.keeps_queue_short && !self.meter.is_light(),
         };
-        self.full = window_for_path(self.initial, self.full, &demand);
+
+        if self.is_among_flows() {
+            self.follow_flows(demand, read_in(elapsed));
+        } else {
+            self.full = window_for_path(self.initial, self.full, &demand);
+        }
         next_window(self.full, self.current, read_in(INTERVAL))
+    }
+
+    /// Updates the size for several flows, after a measurement in which `read` bytes were read.
+    fn follow_flows(&mut self, demand: WindowDemand, read: u64) {
+        // A transfer that has ended, or goes the other way, says nothing about the link.
+        let has_transfer = demand.shares_with_bulk && read >= BULK_READ;
+        let round_trip = self.meter.link_round_trip().map_or(self.round_trip, |it| it.min(self.round_trip));
+
+        // Only a long measurement is exact enough to make the window smaller.
+        let demand = WindowDemand { shares_with_bulk: has_transfer && self.fills_link, round_trip, ..demand };
+        let next = window_among_flows(self.initial, self.among_flows, &demand);
+
+        self.fills_link = has_transfer && next <= self.among_flows;
+        self.among_flows = next;
     }
 
     /// The connection has this size now.
@@ -191,6 +222,7 @@ impl StreamWindow {
         self.phase = match is_tight {
             true if size == self.smallest() => Phase::Smallest,
             false if self.round_trip.is_zero() => Phase::Fixed,
+            false if self.is_among_flows() => Phase::AmongFlows,
             false if size == self.initial && self.round_trip >= SHORT_PATH => Phase::Ready,
             false if size == self.initial => Phase::Resting,
             _ => Phase::Measuring,
@@ -224,9 +256,9 @@ mod tests {
     async fn after(window: &mut StreamWindow, bytes: usize) -> u32 {
         let mut reader = window.meter.reader();
         let read = async {
-            for _ in 0..70 {
-                reader.add(bytes);
-                sleep(Duration::from_millis(100)).await;
+            for _ in 0..700 {
+                reader.add(bytes / 10);
+                sleep(Duration::from_millis(10)).await;
             }
         };
         let follow = async {
@@ -271,17 +303,27 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_second_flow_makes_the_window_small_before_any_transfer_begins() {
+    async fn a_second_flow_makes_the_window_small_at_once_and_a_transfer_finds_the_size_for_the_next() {
         let is_tight = watch::Sender::new(false);
-        for (rtt_ms, link_rate, kib) in [(10, None, 256), (80, None, 1953), (10, Some(125_000_000), 2441)] {
-            let settings = Settings { keeps_queue_short: true, link_rate, ..settings(rtt_ms) };
-            let mut window = StreamWindow::following(&settings, is_tight.subscribe(), Instant::now());
-            let _first = window.meter.reader();
-            assert_eq!(after(&mut window, 0).await, 4096, "requests keep it");
+        let settings = Settings { keeps_queue_short: true, ..settings(100) };
+        let mut window = StreamWindow::following(&settings, is_tight.subscribe(), Instant::now());
+        let first = window.meter.reader();
+        assert_eq!(after(&mut window, 0).await, 4096, "requests keep it");
 
-            let _second = window.meter.flow_reader();
-            assert_eq!(after(&mut window, 0).await, kib);
-        }
+        let changed = window.changed();
+        let second = window.meter.flow_reader();
+        tokio::time::timeout(Duration::ZERO, changed).await.unwrap();
+        window.update(Instant::now(), |_| Ok(()));
+        assert_eq!(window.current() >> 10, 64);
+
+        let found = after(&mut window, 500 << 10).await;
+        assert!((900..=1200).contains(&found), "{found} KiB is not twice a round trip's");
+        // The measurement in which the transfer ends may take one step back.
+        let kept = after(&mut window, 2000).await;
+        assert!(kept >= found * 3 / 4 && window.phase == Phase::AmongFlows, "{kept} KiB");
+
+        drop((first, second));
+        assert_eq!(after(&mut window, 10_000).await, 4096, "a single flow has the whole window");
     }
 
     #[tokio::test(start_paused = true)]

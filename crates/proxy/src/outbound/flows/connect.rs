@@ -389,6 +389,7 @@ async fn send_connect(
         Protocol::Udp => hbone.connect_udp(&host, port, headers).await,
         _ => {
             headers.extend(pings.and_then(Pings::to_header).map(|value| (KEEP_ALIVE, value)));
+            headers.extend(hbone.state.meter.round_trip_header());
             hbone.connect(&authority, headers).await
         }
     };

@@ -286,6 +286,9 @@ async fn open_through(
     let settings =
         Settings { round_trip: io.round_trip(), link_rate, watchdog: Some(watchdog), ..request.settings.clone() };
     let mut connection = PeerConnection::handshake(io, &settings.for_client_across_clusters()).await?;
+    if accepted.min_round_trip_us > 0 {
+        connection.client.state.meter.set_link_round_trip(Duration::from_micros(accepted.min_round_trip_us.into()));
+    }
     connection.via = Some(Arc::new(via));
     connection.own_address = own_address;
     connection.endpoint = accepted.endpoint;
