@@ -98,7 +98,9 @@ impl ConnectionMeter {
 
     /// Takes the value of that header.
     pub(crate) fn read_round_trip_header(&self, headers: &HeaderMap) {
-        if let Some(micros) = headers.get(ROUND_TRIP).and_then(|value| value.to_str().ok()?.parse().ok()) {
+        if let Some(micros) =
+            headers.get(ROUND_TRIP).and_then(|value| str::from_utf8(value.as_bytes()).ok()?.parse().ok())
+        {
             self.set_link_round_trip(Duration::from_micros(micros));
         }
     }

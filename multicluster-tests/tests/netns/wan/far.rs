@@ -105,7 +105,7 @@ fn requests_share_a_connection_to_each_pod_until_packets_are_lost() {
 }
 
 #[test]
-fn brief_tcp_connections_share_and_those_that_stay_do_not() {
+fn tcp_connections_share_whether_they_stay_or_not() {
     on_far_wan(async |scenario| {
         let python =
             async |script: &str| scenario.ok(&["fleet", "exec", "east/web", "--", "python3", "-c", script]).await;
@@ -118,8 +118,8 @@ pool = f.ThreadPoolExecutor(40)"
 
         step("40 connections that are open together");
         python(&format!("{echo}\nopen = list(pool.map(echo, range(40)))")).await;
-        let separate = inner_connections(scenario).await;
-        assert!(separate >= 40, "{separate} inner connections");
+        let shared = inner_connections(scenario).await;
+        assert!(shared <= 6, "{shared} inner connections");
 
         step("40 at a time that end at once, for longer than an unused inner connection stays");
         python(&format!("{echo}\nlist(pool.map(lambda n: echo(n).close(), range(2000)))")).await;
