@@ -27,18 +27,11 @@ const TRANSFER_BYTES: u64 = 64 << 10;
 #[derive(Debug, Clone, Default)]
 pub(crate) struct ConnectionMeter(Arc<Counts>);
 
-/// How much a connection's readers had taken at some time.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct ReadMark {
-    pub(super) at: tokio::time::Instant,
-    pub(super) bytes: u64,
-}
-
 #[derive(Debug, Default)]
 struct Counts {
     read: AtomicU64,
     has_read_enough: Notify,
-    read_enough_at: Mutex<Option<ReadMark>>,
+    read_enough_at: Mutex<Option<tokio::time::Instant>>,
     has_second_flow: Notify,
     readers: AtomicUsize,
     bulk: Mutex<Option<DecayingByteCount>>,
@@ -155,7 +148,7 @@ impl ConnectionMeter {
     }
 
     /// Since when [`Self::has_read_enough`] holds.
-    pub(super) fn read_enough_at(&self) -> Option<ReadMark> {
+    pub(super) fn read_enough_at(&self) -> Option<tokio::time::Instant> {
         *self.0.read_enough_at.lock()
     }
 
@@ -211,8 +204,7 @@ impl StreamMeter {
             let Counts { read, has_read_enough, read_enough_at, .. } = &*self.connection.0;
             let before = read.fetch_add(count as u64, Ordering::Relaxed);
             if before < WAKING_BYTES && before + count as u64 >= WAKING_BYTES {
-                *read_enough_at.lock() =
-                    Some(ReadMark { at: tokio::time::Instant::now(), bytes: before + count as u64 });
+                *read_enough_at.lock() = Some(tokio::time::Instant::now());
                 has_read_enough.notify_one();
             }
         } else if self.total >= TRANSFER_BYTES {

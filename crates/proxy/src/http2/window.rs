@@ -179,13 +179,13 @@ impl StreamWindow {
     fn measure(&mut self, now: Instant) -> u32 {
         let began = std::mem::replace(&mut self.measured_since, now);
         let busy_since = self.meter.read_enough_at().filter(|_| self.phase == Phase::AmongFlows);
-        let read = self.meter.take_read();
-        let (read, elapsed) = match busy_since {
-            Some(mark) => (read.saturating_sub(mark.bytes), now.duration_since(mark.at).max(SHARED_INTERVAL_MIN)),
-            None => (read, now.duration_since(began).max(INTERVAL)),
+        let elapsed = match busy_since {
+            Some(since) => now.duration_since(since).max(SHARED_INTERVAL_MIN),
+            None => now.duration_since(began).max(INTERVAL),
         };
 
-        let read = u128::from(read);
+        // The bytes that began the measurement count too: a small window arrives all at once, and then nothing for a round trip.
+        let read = u128::from(self.meter.take_read());
         let read_in = |time: Duration| u64::try_from(read * time.as_micros() / elapsed.as_micros()).unwrap_or(u64::MAX);
         let demand = WindowDemand {
             bytes_per_second: read_in(Duration::from_secs(1)),
@@ -324,6 +324,22 @@ mod tests {
 
         drop((first, second));
         assert_eq!(after(&mut window, 10_000).await, 4096, "a single flow has the whole window");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn among_flows_a_window_that_arrives_all_at_once_grows() {
+        let is_tight = watch::Sender::new(false);
+        let settings = Settings { keeps_queue_short: true, ..settings(80) };
+        let mut window = StreamWindow::following(&settings, is_tight.subscribe(), Instant::now());
+        let mut flows = [window.meter.flow_reader(), window.meter.flow_reader()];
+        window.update(Instant::now(), |_| Ok(()));
+
+        for kib in [64, 128, 256, 512] {
+            assert_eq!(window.current() >> 10, kib);
+            flows[0].add(window.current() as usize);
+            window.changed().await;
+            window.update(Instant::now(), |_| Ok(()));
+        }
     }
 
     #[tokio::test(start_paused = true)]
