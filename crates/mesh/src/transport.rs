@@ -58,6 +58,6 @@ pub use spread::{PickPod, PodChoice, PodSearch, PodUse, PodUses, Spread, Steerin
 pub use stalled::{STALL_MIN, STALL_URGENT, StalledFlow, stalled_to_reset};
 pub use takeover::{Callers, TAKEOVER_WAIT_MAX, awaited_callers};
 pub use window::{
-    WindowDemand, first_window_among_flows, initial_window_across_clusters, quic_stream_window,
-    window_after_first_flight, window_among_flows, window_for_path,
+    WindowAmongFlows, WindowDemand, initial_window_across_clusters, quic_stream_window, window_after_first_flight,
+    window_for_path,
 };

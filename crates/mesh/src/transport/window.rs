@@ -43,19 +43,47 @@ pub fn initial_window_across_clusters(round_trip: Duration, memory_limit: u64, l
     in_flight(rate, round_trip).min(affordable).clamp(INITIAL_RANGE.0, INITIAL_RANGE.1)
 }
 
-/// The first window of a connection with several TCP flows. They cannot leave it, so they wait behind whatever part of a
-/// transfer's window the link cannot carry yet. It therefore begins small, unless the gateways know the `link_rate`.
-pub fn first_window_among_flows(initial: u32, round_trip: Duration, link_rate: Option<u64>) -> u32 {
-    let per_round_trip = bytes_in(link_rate.unwrap_or(0), round_trip);
-    per_round_trip.saturating_mul(2).max(SHARED_WINDOW_MIN).min(initial)
+/// The window of a connection with several TCP flows. They cannot leave it, so they wait behind whatever part of a
+/// transfer's window the link cannot carry yet.
+#[derive(Debug, Clone, Copy)]
+pub struct WindowAmongFlows {
+    /// In bytes.
+    pub size: u32,
+    /// The last transfer was limited by the link, and not by the window.
+    fills_link: bool,
 }
 
-/// The next window of such a connection, about once in a round trip. `initial` is the window of a single flow.
-///
-/// It shrinks only beside bulk data, and slowly, so that the next transfer begins with what the last one has found.
-pub fn window_among_flows(initial: u32, current: u32, demand: &WindowDemand) -> u32 {
-    let least = if demand.shares_with_bulk { current / 4 * 3 } else { current };
-    shared_window(current, demand).max(least).min(largest_window(demand.streams).max(initial))
+impl WindowAmongFlows {
+    /// The shortest measurement.
+    pub const INTERVAL_MIN: Duration = Duration::from_millis(20);
+    /// The same once a transfer fills the link. A burst in a shorter one would pass for a faster link.
+    const STEADY_INTERVAL_MIN: Duration = Duration::from_millis(200);
+    /// A measurement has seen a transfer if it has this many bytes.
+    const TRANSFER_BYTES: u64 = 48 << 10;
+
+    /// It begins small, unless the gateways know the `link_rate`. `initial` is the window of a single flow.
+    pub fn new(initial: u32, round_trip: Duration, link_rate: Option<u64>) -> Self {
+        let per_round_trip = bytes_in(link_rate.unwrap_or(0), round_trip);
+        Self { size: per_round_trip.saturating_mul(2).max(SHARED_WINDOW_MIN).min(initial), fills_link: false }
+    }
+
+    /// How long the next measurement takes.
+    pub fn interval(self, round_trip: Duration) -> Duration {
+        round_trip.max(if self.fills_link { Self::STEADY_INTERVAL_MIN } else { Self::INTERVAL_MIN })
+    }
+
+    /// Follows a measurement in which `read` bytes were read. The window shrinks only during a transfer, and slowly, so
+    /// that the next transfer begins with what the last one has found.
+    pub fn follow(&mut self, initial: u32, demand: &WindowDemand, read: u64) {
+        // A transfer that has ended, or goes the other way, says nothing about the link.
+        let has_transfer = demand.shares_with_bulk && read >= Self::TRANSFER_BYTES;
+
+        // Only a long measurement is exact enough to make the window smaller.
+        let least = if has_transfer && self.fills_link { self.size / 4 * 3 } else { self.size };
+        let size = shared_window(self.size, demand).max(least).min(largest_window(demand.streams).max(initial));
+
+        *self = Self { size, fills_link: has_transfer && size <= self.size };
+    }
 }
 
 /// The next stream window of a connection that began with `initial`. It at most halves when less is read, because a reader
@@ -177,17 +205,17 @@ mod tests {
     #[test]
     fn among_flows_a_window_grows_from_the_smallest_and_stays_when_the_transfer_ends() {
         let round_trip = Duration::from_millis(80);
-        let next = |window: &mut u32, mbit: u64| {
-            let bytes_per_second = (u64::from(*window) * 1000 / 80).min(mbit * 125_000);
+        let next = |window: &mut WindowAmongFlows, mbit: u64| {
+            let bytes_per_second = (u64::from(window.size) * 1000 / 80).min(mbit * 125_000);
             let demand = WindowDemand { bytes_per_second, round_trip, streams: 17, shares_with_bulk: mbit > 1 };
-            *window = window_among_flows(4 << 20, *window, &demand);
-            Some(*window >> 10)
+            window.follow(4 << 20, &demand, bytes_in(bytes_per_second, window.interval(round_trip)).into());
+            Some(window.size >> 10)
         };
 
-        let first = |link_rate| first_window_among_flows(4 << 20, round_trip, link_rate);
-        let kib = Vec::from_iter([100, 100, 100, 100, 100, 100, 1, 1, 20, 20].into_iter().scan(first(None), next));
-        assert_eq!(kib, [128, 256, 512, 1024, 2048, 2048, 2048, 2048, 1536, 1152]);
-        assert_eq!(first(Some(12_500_000)), 2_000_000);
+        let first = |link_rate| WindowAmongFlows::new(4 << 20, round_trip, link_rate);
+        let kib = Vec::from_iter([100, 100, 100, 100, 100, 100, 1, 1, 20, 20, 20].into_iter().scan(first(None), next));
+        assert_eq!(kib, [128, 256, 512, 1024, 2048, 2048, 2048, 2048, 2048, 1536, 1152]);
+        assert_eq!(first(Some(12_500_000)).size, 2_000_000);
     }
 
     #[test]

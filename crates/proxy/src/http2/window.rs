@@ -3,11 +3,8 @@
 
 use std::time::Duration;
 
-use futures_util::future::OptionFuture;
 use mesh::request::next_window;
-use mesh::transport::{
-    WindowDemand, first_window_among_flows, window_after_first_flight, window_among_flows, window_for_path,
-};
+use mesh::transport::{WindowAmongFlows, WindowDemand, window_after_first_flight, window_for_path};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
@@ -17,12 +14,6 @@ use crate::overload::pressure;
 
 /// The time for which `next_window` expects the bytes that were read.
 const INTERVAL: Duration = Duration::from_millis(500);
-/// The shortest measurement among several flows, where one takes a round trip.
-const SHARED_INTERVAL_MIN: Duration = Duration::from_millis(20);
-/// The same once a transfer fills the link. A burst in a shorter one would pass for a faster link.
-const STEADY_INTERVAL_MIN: Duration = Duration::from_millis(200);
-/// A measurement among several flows has seen a transfer if it has this many bytes.
-const BULK_READ: u64 = 48 << 10;
 /// HTTP/2 changes settings one at a time. A change is tried again after this time.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -55,9 +46,7 @@ pub(super) struct StreamWindow {
     /// Its size while memory is plentiful.
     full: u32,
     /// What replaces `full` while several flows share the connection.
-    among_flows: u32,
-    /// The last transfer among several flows was limited by the link, and not by the window.
-    fills_link: bool,
+    among_flows: WindowAmongFlows,
     current: u32,
     phase: Phase,
     is_tight: watch::Receiver<bool>,
@@ -78,8 +67,7 @@ impl StreamWindow {
             round_trip,
             keeps_queue_short,
             full: initial,
-            among_flows: first_window_among_flows(initial, round_trip, link_rate),
-            fills_link: false,
+            among_flows: WindowAmongFlows::new(initial, round_trip, link_rate),
             current: initial,
             phase: Phase::Fixed,
             is_tight,
@@ -108,12 +96,12 @@ impl StreamWindow {
         let meter = self.meter.clone();
         let phase = self.phase;
         let round_trip = self.round_trip;
-        let shared_interval = if self.fills_link { STEADY_INTERVAL_MIN } else { SHARED_INTERVAL_MIN };
+        let among_flows = self.among_flows;
 
         // The window must be small before the second flow can begin a transfer.
-        let is_alone = self.keeps_queue_short && matches!(phase, Phase::Resting | Phase::Ready | Phase::Measuring);
-        let of_flows = (is_alone && !self.is_among_flows()).then(|| self.meter.clone());
-        let is_joined = async move { OptionFuture::from(of_flows.as_ref().map(ConnectionMeter::second_flow)).await };
+        let may_shrink = self.keeps_queue_short && matches!(phase, Phase::Resting | Phase::Ready | Phase::Measuring);
+        let awaits_second_flow = may_shrink && !self.is_among_flows();
+        let flows = self.meter.clone();
 
         let due = async move {
             let delay = match phase {
@@ -128,7 +116,7 @@ impl StreamWindow {
                 }
                 Phase::AmongFlows => {
                     meter.has_read_enough().await;
-                    round_trip.max(shared_interval)
+                    among_flows.interval(round_trip)
                 }
                 Phase::Smallest => return meter.has_read_enough().await,
                 Phase::Measuring => INTERVAL,
@@ -141,7 +129,7 @@ impl StreamWindow {
         async move {
             tokio::select! {
                 () = due => {}
-                Some(()) = is_joined => {}
+                () = flows.second_flow(), if awaits_second_flow => {}
                 // The sender is never dropped.
                 _ = is_tight.changed() => {}
             }
@@ -163,7 +151,7 @@ impl StreamWindow {
             _ => self.measure(now),
         };
 
-        let full = if is_among_flows { self.among_flows } else { self.full };
+        let full = if is_among_flows { self.among_flows.size } else { self.full };
         let size = if is_tight { while_tight.min(full) } else { full };
         if size == self.current || set(size).is_ok() {
             self.settle(size, is_tight);
@@ -180,7 +168,7 @@ impl StreamWindow {
         let began = std::mem::replace(&mut self.measured_since, now);
         let busy_since = self.meter.read_enough_at().filter(|_| self.phase == Phase::AmongFlows);
         let elapsed = match busy_since {
-            Some(since) => now.duration_since(since).max(SHARED_INTERVAL_MIN),
+            Some(since) => now.duration_since(since).max(WindowAmongFlows::INTERVAL_MIN),
             None => now.duration_since(began).max(INTERVAL),
         };
 
@@ -195,25 +183,12 @@ impl StreamWindow {
         };
 
         if self.is_among_flows() {
-            self.follow_flows(demand, read_in(elapsed));
+            let round_trip = self.meter.link_round_trip().map_or(self.round_trip, |it| it.min(self.round_trip));
+            self.among_flows.follow(self.initial, &WindowDemand { round_trip, ..demand }, read_in(elapsed));
         } else {
             self.full = window_for_path(self.initial, self.full, &demand);
         }
         next_window(self.full, self.current, read_in(INTERVAL))
-    }
-
-    /// Updates the size for several flows, after a measurement in which `read` bytes were read.
-    fn follow_flows(&mut self, demand: WindowDemand, read: u64) {
-        // A transfer that has ended, or goes the other way, says nothing about the link.
-        let has_transfer = demand.shares_with_bulk && read >= BULK_READ;
-        let round_trip = self.meter.link_round_trip().map_or(self.round_trip, |it| it.min(self.round_trip));
-
-        // Only a long measurement is exact enough to make the window smaller.
-        let demand = WindowDemand { shares_with_bulk: has_transfer && self.fills_link, round_trip, ..demand };
-        let next = window_among_flows(self.initial, self.among_flows, &demand);
-
-        self.fills_link = has_transfer && next <= self.among_flows;
-        self.among_flows = next;
     }
 
     /// The connection has this size now.
