@@ -133,6 +133,8 @@ pub struct WanCongestion {
     /// The train that is being sent or measured.
     train: Option<Train>,
     path: PathSlot,
+    /// Whether its last estimate told the path's other connections that it is busy.
+    has_published_busy: bool,
     /// When the application last had nothing to send.
     app_limited_at: Instant,
     /// The connection's random seed, which also identifies it among the connections of its path.
@@ -179,6 +181,7 @@ impl WanCongestion {
             spurious_until: now,
             train: None,
             path: PathSlot::default(),
+            has_published_busy: false,
             app_limited_at: now,
             seed,
             rng_state: seed | 1,
@@ -331,6 +334,9 @@ impl WanCongestion {
 
         if newest >= self.round.started {
             self.end_round(now);
+        }
+        if app_limited {
+            self.publish_rest();
         }
         self.within_round(now, waits);
         self.set_window();

@@ -78,6 +78,15 @@ impl PathSlot {
         }
     }
 
+    /// The estimate stays, but no longer counts as busy if it is that of this connection.
+    pub(super) fn note_rest(&self, connection: u64) {
+        if let Some(memory) = self.0.get()
+            && let Some(estimate) = memory.lock().as_mut().filter(|it| it.author == connection)
+        {
+            estimate.is_busy = false;
+        }
+    }
+
     pub(super) fn newest(&self) -> Option<PathEstimate> {
         *self.0.get()?.lock()
     }

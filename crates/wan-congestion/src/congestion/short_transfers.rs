@@ -100,7 +100,8 @@ impl WanCongestion {
     }
 
     /// Tells the other connections of the path what this one has just measured.
-    pub(super) fn publish_estimate(&self, now: Instant) {
+    pub(super) fn publish_estimate(&mut self, now: Instant) {
+        self.has_published_busy = self.is_busy();
         let capacity = match self.phase {
             Phase::Startup { .. } => Capacity::Unknown { window: self.window },
             Phase::Drain(_) | Phase::Cruise { .. } | Phase::ProbeUp { .. } => Capacity::Known { rate: self.rate.get() },
@@ -109,9 +110,22 @@ impl WanCongestion {
             capacity,
             round_trip: self.rtt.min_rtt(),
             measured_at: now,
-            is_busy: self.in_flight * 2 >= self.window,
+            is_busy: self.has_published_busy,
             author: self.seed,
         });
+    }
+
+    /// Tells them when its transfer has ended. Responses that take turns on the connections would otherwise each begin
+    /// with half of the last one's window.
+    pub(super) fn publish_rest(&mut self) {
+        if self.has_published_busy && !self.is_busy() {
+            self.has_published_busy = false;
+            self.path.note_rest(self.seed);
+        }
+    }
+
+    fn is_busy(&self) -> bool {
+        self.in_flight * 2 >= self.window
     }
 
     fn adopt_estimate(&mut self, now: Instant) {

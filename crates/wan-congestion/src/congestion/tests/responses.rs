@@ -224,3 +224,29 @@ fn late_timers_and_a_receiver_that_takes_batches_do_not_keep_the_window_small() 
         assert!(median(&taken[WARM_UP..WARM_UP + 5]) < least_round_trips(&path, bytes) * 1.15, "{path:?}");
     }
 }
+
+#[test]
+fn a_response_that_has_ended_leaves_its_whole_window_to_the_next_connection() {
+    let began = std::time::Instant::now();
+    let at = |milliseconds| began + Duration::from_millis(milliseconds);
+
+    for (left_in_flight, has_whole) in [(0, true), (MEGABYTE * 3 / 4, false)] {
+        let path = PathMemory::default();
+        let [mut first, mut next] = [1, 2].map(|seed| {
+            let mut controller = crate::WanCongestion::new(at(0), 1_400, seed);
+            controller.join(path.clone());
+            controller.handle_sent(at(0), 100);
+            controller.handle_ack(at(80), at(0), 100);
+            controller.handle_acks_end(at(80), 0, true);
+            controller
+        });
+
+        (first.window, first.in_flight) = (MEGABYTE, MEGABYTE);
+        first.publish_estimate(at(1_000));
+        first.handle_ack(at(1_040), at(960), 1_400);
+        first.handle_acks_end(at(1_040), left_in_flight, true);
+
+        next.handle_sent(at(1_050), 14_000);
+        assert_eq!(next.window() >= MEGABYTE, has_whole, "{left_in_flight} bytes are in flight");
+    }
+}
