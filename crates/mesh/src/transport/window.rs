@@ -1,7 +1,11 @@
 //! Flow-control windows that follow the path: large enough for its rate and round trip, and no larger, because a window is
 //! also what a slow reader leaves in memory and what other streams wait behind.
 
+mod among_flows;
+
 use std::time::Duration;
+
+pub use among_flows::WindowAmongFlows;
 
 /// The least and the largest window with which a connection between clusters begins, in bytes.
 const INITIAL_RANGE: (u32, u32) = (256 << 10, 4 << 20);
@@ -16,10 +20,9 @@ const GROWN_TOTAL_MAX: u32 = 64 << 20;
 /// A flow that only its window limits reads two thirds of it in a round trip. With this many times that, its window grows.
 const GAIN: u64 = 4;
 
-/// A window that is kept small holds at least one frame.
-const SHARED_WINDOW_MIN: u32 = 64 << 10;
-/// What busy proxies add to a round trip when they pass on data and its window update.
-const PROXY_DELAY: Duration = Duration::from_millis(4);
+/// A window that is kept small holds at least one frame, and what is read in this time. Busy proxies need that long to pass
+/// on a window update.
+const SHORT_QUEUE: (u32, Duration) = (64 << 10, Duration::from_millis(10));
 
 /// What the streams of one HTTP/2 connection have needed lately.
 #[derive(Debug, Clone, Copy)]
@@ -43,72 +46,19 @@ pub fn initial_window_across_clusters(round_trip: Duration, memory_limit: u64, l
     in_flight(rate, round_trip).min(affordable).clamp(INITIAL_RANGE.0, INITIAL_RANGE.1)
 }
 
-/// The window of a connection with several TCP flows. They cannot leave it, so they wait behind whatever part of a
-/// transfer's window the link cannot carry yet.
-#[derive(Debug, Clone, Copy)]
-pub struct WindowAmongFlows {
-    /// In bytes.
-    pub size: u32,
-    /// The last transfer was limited by the link, and not by the window.
-    fills_link: bool,
-}
-
-impl WindowAmongFlows {
-    /// The shortest measurement.
-    pub const INTERVAL_MIN: Duration = Duration::from_millis(20);
-    /// The same once a transfer fills the link. A burst in a shorter one would pass for a faster link.
-    const STEADY_INTERVAL_MIN: Duration = Duration::from_millis(200);
-    /// A measurement has seen a transfer if it has this many bytes.
-    const TRANSFER_BYTES: u64 = 48 << 10;
-
-    /// It begins small, unless the gateways know the `link_rate`. `initial` is the window of a single flow.
-    pub fn new(initial: u32, round_trip: Duration, link_rate: Option<u64>) -> Self {
-        let per_round_trip = bytes_in(link_rate.unwrap_or(0), round_trip);
-        Self { size: per_round_trip.saturating_mul(2).max(SHARED_WINDOW_MIN).min(initial), fills_link: false }
-    }
-
-    /// How long the next measurement takes.
-    pub fn interval(self, round_trip: Duration) -> Duration {
-        round_trip.max(if self.fills_link { Self::STEADY_INTERVAL_MIN } else { Self::INTERVAL_MIN })
-    }
-
-    /// Follows a measurement in which `read` bytes were read. The window shrinks only during a transfer, and slowly, so
-    /// that the next transfer begins with what the last one has found.
-    pub fn follow(&mut self, initial: u32, demand: &WindowDemand, read: u64) {
-        // A transfer that has ended, or goes the other way, says nothing about the link.
-        let has_transfer = demand.shares_with_bulk && read >= Self::TRANSFER_BYTES;
-
-        // Only a long measurement is exact enough to make the window smaller.
-        let least = if has_transfer && self.fills_link { self.size / 4 * 3 } else { self.size };
-        let size = shared_window(self.size, demand).max(least).min(largest_window(demand.streams).max(initial));
-
-        *self = Self { size, fills_link: has_transfer && size <= self.size };
-    }
-}
-
 /// The next stream window of a connection that began with `initial`. It at most halves when less is read, because a reader
 /// may pause.
 ///
-/// What the link cannot carry of a bulk transfer's window waits in a gateway's queue, ahead of the other streams of its
-/// connection. A shared window therefore follows [`shared_window`], also below `initial`.
+/// On a slow link, nearly the whole window of a bulk transfer waits in the queue that its connection shares. The window then
+/// shrinks faster, and below `initial`, to what the rate needs.
 pub fn window_for_path(initial: u32, current: u32, demand: &WindowDemand) -> u32 {
+    let needed = in_flight(demand.bytes_per_second.saturating_mul(GAIN), demand.round_trip);
     let allowed = largest_window(demand.streams);
     if demand.shares_with_bulk && demand.streams > 1 {
-        return shared_window(current, demand).min(allowed.max(initial));
+        let least = in_flight(demand.bytes_per_second, SHORT_QUEUE.1).max(SHORT_QUEUE.0);
+        return needed.max(least).max(current / 4).min(allowed.max(initial));
     }
-
-    let needed = in_flight(demand.bytes_per_second.saturating_mul(GAIN), demand.round_trip);
     needed.max(current / 2).min(allowed).max(initial)
-}
-
-/// Twice what the link carries in a round trip, so that the other streams wait for one more round trip at most. While the
-/// window itself is the limit, that is up to twice the window.
-fn shared_window(current: u32, demand: &WindowDemand) -> u32 {
-    let per_round_trip = bytes_in(demand.bytes_per_second, demand.round_trip + PROXY_DELAY);
-    let needed = per_round_trip.saturating_mul(2).min(current.saturating_mul(2)).max(SHARED_WINDOW_MIN);
-
-    // A steady flow causes no changes.
-    if needed.abs_diff(current) <= current / 8 { current } else { needed.max(current / 4) }
 }
 
 /// Returns the next window of a connection that was idle, and whose readers have then read `read` bytes within half a
@@ -181,41 +131,14 @@ mod tests {
     }
 
     #[test]
-    fn beside_bulk_a_window_holds_only_what_the_link_carries_in_two_round_trips() {
-        let settled_kib = |mbit: u64, rtt_ms, streams, initial| {
-            let round_trip = Duration::from_millis(rtt_ms);
-            let next = |window: u32, _| {
-                let bytes_per_second = (u64::from(window) * 2 / 3 * 1000 / rtt_ms).min(mbit * 125_000);
-                window_for_path(
-                    initial,
-                    window,
-                    &WindowDemand { bytes_per_second, round_trip, streams, shares_with_bulk: true },
-                )
-            };
-            (0..16).fold(initial, next) >> 10
+    fn beside_bulk_a_window_holds_only_what_the_link_carries_in_a_few_round_trips() {
+        let settled_kib = |mbit: u64, streams| {
+            let (bytes_per_second, round_trip) = (mbit * 125_000, Duration::from_millis(3));
+            let demand = WindowDemand { bytes_per_second, round_trip, streams, shares_with_bulk: true };
+            (0..2).fold(1 << 20, |window, _| window_for_path(1 << 20, window, &demand)) >> 10
         };
-
-        assert_eq!([20, 100, 2000].map(|mbit| settled_kib(mbit, 3, 4, 1 << 20)), [64, 170, 3417]);
-        for initial in [64 << 10, 4 << 20] {
-            assert!((1800..=2300).contains(&settled_kib(100, 80, 4, initial)), "from {initial}");
-        }
-        assert_eq!(settled_kib(20, 3, 1, 1 << 20), 1024, "nothing waits behind it");
-    }
-
-    #[test]
-    fn among_flows_a_window_grows_from_the_smallest_and_stays_when_the_transfer_ends() {
-        let round_trip = Duration::from_millis(80);
-        let next = |window: &mut WindowAmongFlows, mbit: u64| {
-            let bytes_per_second = (u64::from(window.size) * 1000 / 80).min(mbit * 125_000);
-            let demand = WindowDemand { bytes_per_second, round_trip, streams: 17, shares_with_bulk: mbit > 1 };
-            window.follow(4 << 20, &demand, bytes_in(bytes_per_second, window.interval(round_trip)).into());
-            Some(window.size >> 10)
-        };
-
-        let first = |link_rate| WindowAmongFlows::new(4 << 20, round_trip, link_rate);
-        let kib = Vec::from_iter([100, 100, 100, 100, 100, 100, 1, 1, 20, 20, 20].into_iter().scan(first(None), next));
-        assert_eq!(kib, [128, 256, 512, 1024, 2048, 2048, 2048, 2048, 2048, 1536, 1152]);
-        assert_eq!(first(Some(12_500_000)).size, 2_000_000);
+        assert_eq!([20, 50, 200, 2000].map(|mbit| settled_kib(mbit, 4)), [64, 128, 512, 4096]);
+        assert_eq!(settled_kib(20, 1), 1024, "nothing waits behind it");
     }
 
     #[test]

@@ -90,13 +90,17 @@ impl StreamWindow {
         self.keeps_queue_short && self.meter.has_several_flows()
     }
 
+    fn lowest_round_trip(&self) -> Duration {
+        self.meter.link_round_trip().map_or(self.round_trip, |it| it.min(self.round_trip))
+    }
+
     /// Resolves when [`StreamWindow::update`] is due.
     pub(super) fn changed(&self) -> impl Future<Output = ()> + use<> {
         let mut is_tight = self.is_tight.clone();
         let meter = self.meter.clone();
         let phase = self.phase;
         let round_trip = self.round_trip;
-        let among_flows = self.among_flows;
+        let interval_among_flows = self.among_flows.interval(self.lowest_round_trip());
 
         // The window must be small before the second flow can begin a transfer.
         let may_shrink = self.keeps_queue_short && matches!(phase, Phase::Resting | Phase::Ready | Phase::Measuring);
@@ -116,7 +120,7 @@ impl StreamWindow {
                 }
                 Phase::AmongFlows => {
                     meter.has_read_enough().await;
-                    among_flows.interval(round_trip)
+                    interval_among_flows
                 }
                 Phase::Smallest => return meter.has_read_enough().await,
                 Phase::Measuring => INTERVAL,
@@ -183,8 +187,8 @@ impl StreamWindow {
         };
 
         if self.is_among_flows() {
-            let round_trip = self.meter.link_round_trip().map_or(self.round_trip, |it| it.min(self.round_trip));
-            self.among_flows.follow(self.initial, &WindowDemand { round_trip, ..demand }, read_in(elapsed));
+            let demand = WindowDemand { round_trip: self.lowest_round_trip(), ..demand };
+            self.among_flows.follow(self.initial, &demand, read_in(elapsed));
         } else {
             self.full = window_for_path(self.initial, self.full, &demand);
         }
