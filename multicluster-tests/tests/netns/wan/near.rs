@@ -1,8 +1,9 @@
 //! Inner connections are shared on a path without loss, and only there.
 
 use std::collections::BTreeMap;
-use std::io::{BufRead, BufReader};
-use std::net::{SocketAddr, TcpStream};
+use std::io::{BufRead, BufReader, Read};
+use std::net::{Shutdown, SocketAddr, TcpStream};
+use std::time::{Duration, Instant};
 
 use multicluster_tests::{REVIEWS, Scenario, eventually, run_in_namespace, step, with_netns_fleet};
 use serde_json::Value;
@@ -128,6 +129,44 @@ fn a_pool_of_flows_shares_a_connection_to_each_pod_on_a_long_path_too() {
             let added = streams(scenario).await - before;
             assert!(added < FLOWS / 2 && pods.len() == 3, "{added} new streams, {pods:?}");
             assert!(pods.iter().all(|flows| *flows >= FLOWS / 5), "{pods:?}");
+        });
+    });
+}
+
+#[test]
+fn a_transfer_among_flows_keeps_its_rate_when_the_round_trip_grows() {
+    run_exclusively(|| {
+        with_netns_fleet(&FILE.replace("200us", "5ms").replace("replicas: 3", "replicas: 1"), async |scenario| {
+            wan(scenario, "rate=40mbit queue=1mb");
+            let address = scenario.resolve("east/web", REVIEWS, 9000).await;
+            until_near(scenario, false).await;
+
+            let before = streams(scenario).await;
+            let (mut flows, _) = open_flows(scenario, address);
+            assert!(streams(scenario).await - before < FLOWS / 2, "the flows do not share");
+
+            // The server echoes, so the windows of both sidecars matter.
+            let mut flow = flows.remove(0);
+            let mut sender = flow.try_clone().unwrap();
+            std::thread::spawn(move || std::io::copy(&mut std::io::repeat(b'\n'), &mut sender));
+            let mut mbit_in = |time: Duration| {
+                let (began, mut buffer, mut bytes) = (Instant::now(), vec![0; 64 << 10], 0);
+                while began.elapsed() < time {
+                    bytes += flow.read(&mut buffer).unwrap() as u128;
+                }
+                bytes * 8 / began.elapsed().as_micros()
+            };
+            let short = mbit_in(secs(4));
+
+            step("the round trip grows from 10 to 100 ms");
+            wan(scenario, "delay=50ms");
+            // The gateways need up to 8 seconds to follow.
+            let [_, long] = [secs(12), secs(8)].map(&mut mbit_in);
+            flow.shutdown(Shutdown::Both).unwrap();
+
+            // The smallest window would carry 5 Mbit/s.
+            println!("{short} Mbit/s before, {long} Mbit/s after");
+            assert!(long >= 15);
         });
     });
 }

@@ -12,8 +12,10 @@ use super::{SHORT_QUEUE, WindowDemand, bytes_in, largest_window};
 const PROXY_DELAY: Duration = Duration::from_millis(4);
 /// The shortest measurement once a transfer fills the link. A burst in a shorter one would pass for a faster link.
 const STEADY_INTERVAL_MIN: Duration = Duration::from_millis(200);
-/// A measurement has seen a transfer if it has this many bytes.
+/// A long measurement has seen a transfer if it has this many bytes.
 const TRANSFER_BYTES: u64 = 48 << 10;
+/// The smallest window cannot be tested by shrinking, so it returns to this size, from which three steps lead down.
+const RETESTED_SIZE: u32 = 144 << 10;
 /// A longer delay is that of a slow reader, and not of a path.
 const FOREIGN_DELAY_MAX: Duration = Duration::from_millis(500);
 /// The share of a foreign delay that is still believed after one more measurement. Nothing shows when it ends.
@@ -24,12 +26,19 @@ const FOREIGN_DELAY_KEPT: f64 = 0.98;
 pub struct WindowAmongFlows {
     /// In bytes.
     pub size: u32,
-    /// The last transfer was limited by the link, and not by the window.
-    fills_link: bool,
+    stage: Stage,
     /// What a longer route, or the queue of other traffic, adds to the known round trip.
     foreign_delay: Duration,
-    /// The measurement from which the window has been shrinking.
-    shrinks_from: Option<Flight>,
+}
+
+#[derive(Debug, Clone, Copy)]
+enum Stage {
+    /// There is no transfer, or the window limits it. Measurements are short, and too rough to make the window smaller.
+    Growing,
+    /// The window has stopped growing. Its last growth still distorts this measurement.
+    Settling,
+    /// The window follows long measurements, and has been shrinking since this one.
+    Steady(Option<Flight>),
 }
 
 /// A window, and the rate at which it was read.
@@ -53,51 +62,58 @@ impl WindowAmongFlows {
     /// It begins small, unless the gateways know the `link_rate`. `initial` is the window of a single flow.
     pub fn new(initial: u32, round_trip: Duration, link_rate: Option<u64>) -> Self {
         let size = bytes_in(link_rate.unwrap_or(0), round_trip).saturating_mul(2).max(SHORT_QUEUE.0).min(initial);
-        Self { size, fills_link: false, foreign_delay: Duration::ZERO, shrinks_from: None }
+        Self { size, stage: Stage::Growing, foreign_delay: Duration::ZERO }
     }
 
     /// How long the next measurement takes.
     pub fn interval(self, round_trip: Duration) -> Duration {
-        (round_trip + self.foreign_delay).max(if self.fills_link { STEADY_INTERVAL_MIN } else { Self::INTERVAL_MIN })
+        let least = if matches!(self.stage, Stage::Growing) { Self::INTERVAL_MIN } else { STEADY_INTERVAL_MIN };
+        (round_trip + self.foreign_delay).max(least)
     }
 
     /// Follows a measurement in which `read` bytes were read. The window shrinks only during a transfer, and slowly, so
     /// that the next transfer begins with what the last one has found.
     pub fn follow(&mut self, initial: u32, demand: &WindowDemand, read: u64) {
-        // A transfer that has ended, or goes the other way, says nothing about the link.
-        let has_transfer = demand.shares_with_bulk && read >= TRANSFER_BYTES;
-        // Only a long measurement is exact enough to make the window smaller.
-        let may_shrink = has_transfer && self.fills_link;
+        // A transfer that has ended, or goes the other way, says nothing about the link. Only a long measurement shows that.
+        let is_long = !matches!(self.stage, Stage::Growing);
+        let has_transfer = demand.shares_with_bulk && (!is_long || read >= TRANSFER_BYTES);
+        let may_shrink = has_transfer && is_long;
         let known_delay = demand.round_trip + PROXY_DELAY;
+        let now = Flight { size: self.size, bytes_per_second: demand.bytes_per_second };
 
         self.foreign_delay = self.foreign_delay.mul_f64(FOREIGN_DELAY_KEPT);
-        if may_shrink {
-            self.judge_shrinking(Flight { size: self.size, bytes_per_second: demand.bytes_per_second }, known_delay);
-        } else {
-            self.shrinks_from = None;
-        }
+        let stage = match self.stage {
+            Stage::Growing => Stage::Settling,
+            Stage::Settling => Stage::Steady(None),
+            Stage::Steady(Some(before)) if has_transfer => Stage::Steady(Some(self.judge(before, now, known_delay))),
+            Stage::Steady(_) => Stage::Steady(Some(now)),
+        };
 
         let needed = bytes_in(demand.bytes_per_second, known_delay + self.foreign_delay).saturating_mul(2);
-        let least = if may_shrink { self.size / 4 * 3 } else { self.size };
-        let size = toward(self.size, needed).max(least).min(largest_window(demand.streams).max(initial));
+        let size = match toward(now.size, needed) {
+            next if !may_shrink => next.max(now.size),
+            next if next.max(now.size) <= SHORT_QUEUE.0 / 8 * 9 => RETESTED_SIZE,
+            next => next.max(now.size / 4 * 3),
+        };
 
-        self.fills_link = has_transfer && size <= self.size;
-        self.size = size;
+        self.size = size.min(largest_window(demand.streams).max(initial));
+        self.stage = if has_transfer && self.size <= now.size { stage } else { Stage::Growing };
     }
 
     /// Judges each two steps down. They shorten a queue of the window's own making, and leave any other delay as it was.
-    fn judge_shrinking(&mut self, now: Flight, known_delay: Duration) {
-        let before = *self.shrinks_from.get_or_insert(now);
+    /// Returns the measurement with which the next one is compared.
+    fn judge(&mut self, before: Flight, now: Flight, known_delay: Duration) -> Flight {
+        if now.size >= before.size {
+            return now;
+        }
         if now.size > before.size / 8 * 5 {
-            // The rate may change while the size stays, so the newest measurement at that size counts.
-            self.shrinks_from = Some(if now.size >= before.size { now } else { before });
-            return;
+            return before;
         }
 
         if now.delay() > before.delay().mul_f64(0.8) {
             self.foreign_delay = now.delay().min(before.delay()).saturating_sub(known_delay).min(FOREIGN_DELAY_MAX);
         }
-        self.shrinks_from = Some(now);
+        now
     }
 }
 
@@ -169,6 +185,22 @@ mod tests {
         path.mean(100, 20);
         assert_eq!(path.mean(10, 20), 10);
         assert!((180..=240).contains(&path.kib()), "{} KiB", path.kib());
+    }
+
+    #[test]
+    fn the_smallest_window_stays_small_only_on_a_slow_link() {
+        let mut path = Path::of(10);
+        for _ in 0..50 {
+            assert_eq!(path.carry(10), 10);
+            assert!(path.window.size <= RETESTED_SIZE, "{} KiB", path.kib());
+        }
+
+        for actual in [28, 100] {
+            let mut path = Path { actual: Duration::from_millis(actual), ..Path::of(10) };
+            path.mean(40, 20);
+            let mbit = path.mean(40, 300);
+            assert!(mbit >= 30, "{actual} ms: {mbit} Mbit/s");
+        }
     }
 
     #[test]
