@@ -14,6 +14,8 @@ use crate::overload::pressure;
 
 /// The time for which `next_window` expects the bytes that were read.
 const INTERVAL: Duration = Duration::from_millis(500);
+/// Bulk data counts as a transfer once it has come for this long, until it pauses for as long.
+const LASTING_BULK: Duration = Duration::from_secs(1);
 /// HTTP/2 changes settings one at a time. A change is tried again after this time.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -47,6 +49,7 @@ pub(super) struct StreamWindow {
     full: u32,
     /// What replaces `full` while several flows share the connection.
     among_flows: WindowAmongFlows,
+    bulk_since: Option<Instant>,
     current: u32,
     phase: Phase,
     is_tight: watch::Receiver<bool>,
@@ -68,6 +71,7 @@ impl StreamWindow {
             keeps_queue_short,
             full: initial,
             among_flows: WindowAmongFlows::new(initial, round_trip, link_rate),
+            bulk_since: None,
             current: initial,
             phase: Phase::Fixed,
             is_tight,
@@ -187,12 +191,20 @@ impl StreamWindow {
         };
 
         if self.is_among_flows() {
-            let demand = WindowDemand { round_trip: self.lowest_round_trip(), ..demand };
+            let shares_with_bulk = self.has_lasting_bulk(now) || demand.shares_with_bulk;
+            let demand = WindowDemand { round_trip: self.lowest_round_trip(), shares_with_bulk, ..demand };
             self.among_flows.follow(self.initial, &demand, read_in(elapsed));
         } else {
             self.full = window_for_path(self.initial, self.full, &demand);
         }
         next_window(self.full, self.current, read_in(INTERVAL))
+    }
+
+    /// A small window can hold a transfer below the rate that makes its connection heavy.
+    fn has_lasting_bulk(&mut self, now: Instant) -> bool {
+        let has_bulk = self.meter.carried_bulk_at().is_some_and(|at| at.elapsed() < LASTING_BULK);
+        self.bulk_since = has_bulk.then(|| self.bulk_since.unwrap_or(now));
+        self.bulk_since.is_some_and(|since| now - since >= LASTING_BULK)
     }
 
     /// The connection has this size now.

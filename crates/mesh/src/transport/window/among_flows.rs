@@ -18,8 +18,9 @@ const TRANSFER_BYTES: u64 = 48 << 10;
 const RETESTED_SIZE: u32 = 144 << 10;
 /// A longer delay is that of a slow reader, and not of a path.
 const FOREIGN_DELAY_MAX: Duration = Duration::from_millis(500);
-/// The share of a foreign delay that is still believed after one more measurement. Nothing shows when it ends.
-const FOREIGN_DELAY_KEPT: f64 = 0.98;
+/// The share of a foreign delay that is still believed after one more measurement. Nothing shows when it ends, and to find
+/// it again slows the transfer down.
+const FOREIGN_DELAY_KEPT: f64 = 0.998;
 
 /// The stream window, and what it has learnt from recent transfers.
 #[derive(Debug, Clone, Copy)]
@@ -81,7 +82,8 @@ impl WindowAmongFlows {
         let known_delay = demand.round_trip + PROXY_DELAY;
         let now = Flight { size: self.size, bytes_per_second: demand.bytes_per_second };
 
-        self.foreign_delay = self.foreign_delay.mul_f64(FOREIGN_DELAY_KEPT);
+        let kept = if demand.shares_with_bulk { FOREIGN_DELAY_KEPT } else { 0.0 };
+        self.foreign_delay = self.foreign_delay.mul_f64(kept);
         let stage = match self.stage {
             Stage::Growing => Stage::Settling,
             Stage::Settling => Stage::Steady(None),
@@ -216,7 +218,7 @@ mod tests {
             assert!(mbit >= 85, "{known} ms became {actual} ms: {mbit} Mbit/s");
 
             path.actual = path.known;
-            assert_eq!(path.mean(100, 300), 100);
+            assert_eq!(path.mean(100, 3000), 100);
             assert!(path.kib() <= before * 5 / 4, "{} KiB after it, {before} KiB before", path.kib());
         }
     }
