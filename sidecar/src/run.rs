@@ -162,6 +162,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     outbound.export(log_records.clone());
     let inbound = Inbound::start(InboundConfig {
         unmeshed_server: None,
+        host_hops: std::collections::BTreeMap::new(),
         directory,
         credentials: client.credentials(),
         recorder,

@@ -23,7 +23,7 @@ use std::sync::{Arc, OnceLock};
 use ::http::{HeaderMap, HeaderValue};
 use dial::{Dialer, Source};
 use identity::{Credentials, HandshakeLimiter, PeerIdentity};
-use mesh::model::{AppEndpoint, Denial, PodNumber, Protocol, Reason, SpiffeId, View, WorkloadPort};
+use mesh::model::{AppEndpoint, Denial, HostHop, PodNumber, Protocol, Reason, SpiffeId, View, WorkloadPort};
 use mesh::request::{InboundDecision, InboundPeer, PortScope, UnmeshedClient, parse_value};
 use parking_lot::Mutex;
 use tokio::net::TcpListener;
@@ -40,7 +40,7 @@ use crate::records::access::{
     ClientClaim, Downstream, INBOUND_PASSTHROUGH, INTRODUCTION, Party, Record, Recorder, Reporter, WorkloadMetadata,
 };
 use crate::transport::migration::MovableConnections;
-use crate::transport::pool::plain::{AppTarget, PlainPool};
+use crate::transport::pool::app::{AppPools, AppTarget};
 pub use client_address::{InterceptionMode, InvalidInterceptionMode};
 use load::PortLoad;
 use plain_text::PlainTextClients;
@@ -79,6 +79,8 @@ pub struct InboundConfig {
     pub dialer: Dialer,
     /// Set when a gateway serves an unmeshed workload: how records mark the server's end.
     pub unmeshed_server: Option<Arc<str>>,
+    /// Set when that workload is an exported host: the hop of each service port.
+    pub host_hops: BTreeMap<u16, HostHop>,
 }
 
 /// An application that listens on its ports: all can be opened, declared or not.
@@ -99,7 +101,7 @@ pub struct Inbound(Arc<Engine>);
 struct Engine {
     config: InboundConfig,
     reauthorizer: Reauthorizer,
-    plain: PlainPool,
+    apps: AppPools,
     remote_pod: OnceLock<Arc<RemotePod>>,
     handshakes: HandshakeLimiter,
     movable: MovableConnections,
@@ -269,7 +271,7 @@ impl Inbound {
         let pod = config.application.as_ref().map(|application| application.address);
         let engine = Arc::new(Engine {
             reauthorizer: Reauthorizer::start(config.policy_enforcer.clone(), config.directory.clone()),
-            plain: PlainPool::new(APP_CONNECT_TIMEOUT, config.dialer, pod),
+            apps: AppPools::new(APP_CONNECT_TIMEOUT, config.dialer, pod, &config.host_hops),
             handshakes: config.limits.handshakes(),
             movable: MovableConnections::default(),
             remote_pod: OnceLock::new(),
@@ -283,7 +285,7 @@ impl Inbound {
             let pause = std::time::Duration::from_secs(5);
             while ended.run_until_cancelled(tokio::time::sleep(pause)).await.is_some() {
                 let Some(engine) = swept.upgrade() else { return };
-                engine.plain.sweep();
+                engine.apps.sweep();
             }
         });
         Self(engine)
@@ -382,7 +384,8 @@ impl Engine {
                 SocketAddr::new(caller.destination_ip.unwrap_or(application.address), port.number)
             };
             let app = known.and_then(|known| known.app).or_else(|| application.map(own)).ok_or(Denial::UnknownPort)?;
-            let protocol = declared.unwrap_or(port.protocol);
+            let of_hop = self.config.host_hops.get(&number).map(|hop| hop.protocol);
+            let protocol = of_hop.or(declared).unwrap_or(port.protocol);
             let listeners = view.workload.as_ref().map(|workload| &workload.config.inbound.listeners);
             let listener = listeners.and_then(|listeners| listeners.get(&port.number)).filter(|_| !udp);
             let app =

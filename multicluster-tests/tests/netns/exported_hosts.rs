@@ -2,6 +2,7 @@
 //!
 //! `cargo netns exported_hosts::`, as root.
 
+mod last_hop;
 mod psql;
 mod site;
 

@@ -21,7 +21,6 @@ use crate::http2::WAN_STREAM_WINDOW;
 use crate::io::copy::copy_reporting;
 use crate::io::detect::{DetectedProtocol, PROTOCOL_DETECTION_TIMEOUT, Rewind, sniff};
 use crate::io::listen::AcceptedConnection;
-use crate::io::socket::Socket;
 use crate::io::stream::{AbortableStream, BoxedStream};
 use crate::io::when_woken::when_woken;
 use crate::overload::{Cost, Direction, Share, Source};
@@ -104,7 +103,7 @@ impl Engine {
         };
         match self.dial(&connection.admitted).await {
             Ok(app) => match incoming.accept(Vec::new()) {
-                Ok(io) => self.relay(Box::new(io), Box::new(app), connection, permit).await,
+                Ok(io) => self.relay(Box::new(io), app, connection, permit).await,
                 Err(error) => tracing::debug!(%error, "a peer disconnected before its flow was accepted"),
             },
             Err(error) => {
@@ -245,14 +244,12 @@ impl Engine {
                         drop((app, permit));
                         self.serve_http(Rewind::boxed(sniffed.first, io), connection).await;
                     }
-                    Ok(sniffed) => {
-                        self.relay(Rewind::boxed(sniffed.first, io), Box::new(app), connection, permit).await
-                    }
+                    Ok(sniffed) => self.relay(Rewind::boxed(sniffed.first, io), app, connection, permit).await,
                     Err(error) => tracing::debug!(%error, "a connection failed"),
                 }
             }
             // The application sent first, or one of the two closed: relay it as opaque.
-            Ok(_) => self.relay(io, Rewind::boxed(app_bytes.freeze(), Box::new(app)), connection, permit).await,
+            Ok(_) => self.relay(io, Rewind::boxed(app_bytes.freeze(), app), connection, permit).await,
         }
     }
 
@@ -326,7 +323,7 @@ impl Engine {
             }
         };
         match self.dial(&connection.admitted).await {
-            Ok(app) => self.relay(io, Box::new(app), connection, permit).await,
+            Ok(app) => self.relay(io, app, connection, permit).await,
             Err(error) => {
                 io.abort();
                 drop(io);
@@ -365,10 +362,11 @@ impl Engine {
         permit.map_err(|_| (Denial::Overloaded, flag::UPSTREAM_OVERFLOW))
     }
 
-    pub(super) async fn dial(&self, admitted: &AdmittedPort) -> std::io::Result<Socket> {
+    pub(super) async fn dial(&self, admitted: &AdmittedPort) -> std::io::Result<BoxedStream> {
+        let pool = self.apps.of(admitted.requested);
         match self.remote_pod.get() {
-            Some(pod) => Box::pin(pod.watch_connect(admitted.app.address, self.plain.connect(admitted.app))).await,
-            None => self.plain.connect(admitted.app).await,
+            Some(pod) => Box::pin(pod.watch_connect(admitted.app.address, pool.connect(admitted.app))).await,
+            None => pool.connect(admitted.app).await,
         }
     }
 

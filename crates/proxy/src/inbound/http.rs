@@ -232,7 +232,8 @@ impl Engine {
         load.begin();
         let oversize = Oversize::of(request.extensions());
         // `select!` would copy it.
-        let sending = std::pin::pin!(self.plain.send(&mut request, admitted.app, authority, protocol));
+        let sending =
+            std::pin::pin!(self.apps.of(admitted.requested).send(&mut request, admitted.app, authority, protocol));
         let answered = tokio::select! {
             biased;
             () = oversize => Err(UpstreamError::too_large()),
@@ -331,7 +332,7 @@ impl Engine {
     /// Requests an upgrade from the application, on a connection of its own.
     async fn upgrade(&self, admitted: &AdmittedPort, upgrade: Upgrade, grpc: bool) -> Response<Body> {
         match self.dial(admitted).await {
-            Ok(app) => upgrade::forward_upgrade(Box::new(app), upgrade)
+            Ok(app) => upgrade::forward_upgrade(app, upgrade)
                 .await
                 .unwrap_or_else(|(error, record)| upstream_error_response(&error, record, grpc)),
             Err(error) => upstream_error_response(&UpstreamError::connect(error.to_string()), upgrade.record, grpc),

@@ -5,6 +5,7 @@
 
 mod acquire;
 mod aging;
+pub mod app;
 pub mod connection;
 mod departures;
 pub mod dial;
@@ -19,7 +20,6 @@ pub mod local;
 mod mover;
 pub mod origin;
 pub mod peer;
-pub mod plain;
 mod pooled;
 mod reported_paths;
 mod routes;

@@ -293,6 +293,7 @@ impl Server {
         });
         let config = InboundConfig {
             unmeshed_server: None,
+            host_hops: std::collections::BTreeMap::new(),
             dialer: dial::Dialer::unmarked(),
             directory: Arc::new(directory),
             credentials,

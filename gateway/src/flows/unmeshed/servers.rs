@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use dial::Dialer;
 use identity::Credentials;
-use mesh::model::{Denial, Protocol, ServiceName, SpiffeId, View, may_dial_as_pod};
+use mesh::model::{Denial, HostHop, Protocol, ServiceName, SpiffeId, View, may_dial_as_pod};
 use mesh::transport::EndpointCandidate;
 use parking_lot::Mutex;
 use proxy::directory::Directory;
@@ -79,6 +79,10 @@ struct Key {
 struct Engine {
     /// Port of the pod → its address. When one changes, a new engine takes over.
     ports: BTreeMap<u16, SocketAddr>,
+    /// The service of its first flow. An exported host has no other.
+    service: ServiceName,
+    /// When one changes, the engine drains, so that no pooled connection outlasts its rule.
+    host_hops: BTreeMap<u16, HostHop>,
     inbound: Inbound,
     /// Drains the engine's inner connections when the engine is dropped. Clients would otherwise keep reaching its old
     /// address.
@@ -113,11 +117,11 @@ impl UnmeshedServers {
         }
 
         let addresses = addresses(view);
-        engines.retain(|Key { pod, identity, address }, _| {
+        engines.retain(|Key { pod, identity, address }, engine| {
             let Some(workload) = view.unmeshed_workloads.get(pod) else { return false };
             let has_address =
                 workload.address == *address || addresses.get(pod).is_some_and(|all| all.contains(address));
-            has_address && wanted.contains(identity)
+            has_address && wanted.contains(identity) && engine.host_hops == host_hops(view, &engine.service)
         });
     }
 
@@ -147,16 +151,19 @@ impl UnmeshedServers {
         }
 
         let ports = workload.ports_at(address);
+        let host_hops = host_hops(&view, service);
         let key = Key { pod, identity, address };
-        if let Some(engine) = engines.get(&key).filter(|engine| engine.ports == ports) {
+        if let Some(engine) = engines.get(&key).filter(|engine| engine.ports == ports && engine.host_hops == host_hops)
+        {
             return Ok(engine.inbound.clone());
         }
 
         let mut life = self.context.life.clone();
         life.draining = life.draining.child_token();
         let draining = life.draining.clone().drop_guard();
-        let inbound = self.start(&key.pod, credentials, &ports, life);
-        engines.insert(key, Engine { ports, inbound: inbound.clone(), _draining: draining });
+        let inbound = self.start(&key.pod, credentials, &ports, &host_hops, life);
+        let service = service.clone();
+        engines.insert(key, Engine { ports, service, host_hops, inbound: inbound.clone(), _draining: draining });
         Ok(inbound)
     }
 
@@ -165,6 +172,7 @@ impl UnmeshedServers {
         pod: &str,
         credentials: Credentials,
         ports: &BTreeMap<u16, SocketAddr>,
+        host_hops: &BTreeMap<u16, HostHop>,
         life: Lifecycle,
     ) -> Inbound {
         let context = &self.context;
@@ -188,8 +196,13 @@ impl UnmeshedServers {
             policy_enforcer: PolicyEnforcer::new(context.outbound.own_calls(), context.limiter.for_pod(pod)),
             dialer: Dialer::unmarked(),
             unmeshed_server: Some(access::unmeshed(&gateway)),
+            host_hops: host_hops.clone(),
         })
     }
+}
+
+fn host_hops(view: &View, service: &ServiceName) -> BTreeMap<u16, HostHop> {
+    view.services.get(service).map(|service| service.host_hops()).unwrap_or_default()
 }
 
 /// The identities under which the gateway serves unmeshed pods.

@@ -167,6 +167,7 @@ fn sidecar(host: TestHost, setup: SidecarSetup, records: Records) -> watch::Send
     let address = IpAddr::from([10, 77, 0, host.number()]);
     let inbound = Inbound::start(InboundConfig {
         unmeshed_server: None,
+        host_hops: std::collections::BTreeMap::new(),
         directory: Arc::new(directory),
         credentials: setup.credentials,
         recorder,

@@ -14,7 +14,7 @@ use mesh::model::{ClientTls, TrafficPolicy, View};
 use parking_lot::Mutex;
 
 use super::connection::{Connection, UpstreamProtocol};
-use super::origin::{self, DialTarget, OriginConnector, OriginIo};
+use super::origin::{self, DialTarget, HTTP1, HTTP2, OriginConnector, OriginIo};
 use super::servers::{Kind, ServerPool};
 use crate::error::UpstreamError;
 use crate::tls::MaterialVersion;
@@ -22,8 +22,6 @@ use crate::tls::MaterialVersion;
 /// The negotiated protocol of a server is cached for this time: the server may have been replaced.
 const NEGOTIATED_FRESH: Duration = Duration::from_secs(300);
 
-const HTTP1: &[&[u8]] = &[b"http/1.1"];
-const HTTP2: &[&[u8]] = &[b"h2"];
 const EITHER: &[&[u8]] = &[b"h2", b"http/1.1"];
 
 /// The key of connections that are interchangeable.

@@ -24,6 +24,10 @@ use crate::tls::{TlsClose, TlsOriginator};
 /// Maximum size of the head of a proxy's response to CONNECT.
 const RESPONSE_HEAD_MAX: usize = 8 * 1024;
 
+/// Values of [`DialTarget::alpn`].
+pub(super) const HTTP1: &[&[u8]] = &[b"http/1.1"];
+pub(super) const HTTP2: &[&[u8]] = &[b"h2"];
+
 /// The target of a connection, and its settings.
 #[derive(Clone, Copy)]
 pub struct DialTarget<'a> {
