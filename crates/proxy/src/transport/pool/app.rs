@@ -55,7 +55,9 @@ impl AppPools {
             pod,
             host,
         };
-        let host = |hop: &HostHop| Arc::new(Host { hop: hop.clone(), connector: OriginConnector::new(dialer) });
+        let host = |hop: &HostHop| {
+            Arc::new(Host { hop: hop.clone(), connector: OriginConnector::new(dialer), connect_timeout })
+        };
         Self { plain: pool(None), of_host: hops.iter().map(|(port, hop)| (*port, pool(Some(host(hop))))).collect() }
     }
 
@@ -74,6 +76,8 @@ impl AppPools {
 struct Host {
     hop: HostHop,
     connector: OriginConnector,
+    /// It limits the policy's, so that a client has time left for another address.
+    connect_timeout: Duration,
 }
 
 impl Host {
@@ -84,7 +88,7 @@ impl Host {
 
     async fn open(self: Arc<Self>, address: SocketAddr, alpn: &'static [&[u8]]) -> Result<OriginIo, UpstreamError> {
         let policy = self.hop.policy.as_ref().map_err(|why| UpstreamError::connect(why.clone()))?;
-        let timeout = policy.pool.connect_timeout;
+        let timeout = policy.pool.connect_timeout.min(self.connect_timeout);
         let target = DialTarget { address, host: &self.hop.host, policy, source: None, dialled: None, timeout, alpn };
 
         // A view would only provide Secrets, which a hop never names.
