@@ -15,6 +15,9 @@ use crate::peer_error::PeerError;
 /// The name that TLS clients must be given when none is sent. No name is ever checked.
 pub const DUMMY_SERVER_NAME: &str = "isthmus.invalid";
 
+/// How long a client whose certificate was rejected may take to close its connection.
+const ALERT_WAIT: Duration = Duration::from_millis(500);
+
 /// Why there is no TLS connection.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
@@ -73,7 +76,19 @@ pub async fn accept_tls_without_client_cert<IO: AsyncRead + AsyncWrite + Unpin>(
     handshake_timeout: Duration,
 ) -> Result<server::TlsStream<IO>, TlsError> {
     let requires_alpn = !config.alpn_protocols.is_empty();
-    let handshake = TlsAcceptor::from(config).accept(io);
+    let handshake = async {
+        let (error, mut io) = match TlsAcceptor::from(config).accept(io).into_fallible().await {
+            Ok(stream) => return Ok(stream),
+            Err(failure) => failure,
+        };
+
+        // The client has finished its handshake, and is writing. A reset would fail it before it reads the alert, which is all
+        // that tells it that it was revoked.
+        if matches!(error.get_ref().and_then(|it| it.downcast_ref()), Some(rustls::Error::InvalidCertificate(_))) {
+            let _late = tokio::time::timeout(ALERT_WAIT, tokio::io::copy(&mut io, &mut tokio::io::sink())).await;
+        }
+        Err(error)
+    };
     let stream = with_handshake_timeout(handshake_timeout, handshake).await?;
     if requires_alpn && stream.get_ref().1.alpn_protocol().is_none() {
         return Err(TlsError::NoProtocol);
