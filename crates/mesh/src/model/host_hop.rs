@@ -22,9 +22,9 @@ pub struct HostHop {
 }
 
 impl Service {
-    /// The hops by service port, if this is an exported host. The rules are those of a client in its namespace.
+    /// The hops by service port, if this is an alias of a host. The rules are those of a client in its namespace.
     pub fn host_hops(&self) -> BTreeMap<u16, HostHop> {
-        let Some(host) = self.config.alias.as_ref().filter(|_| self.is_exported_host()) else { return BTreeMap::new() };
+        let Some(host) = &self.config.alias else { return BTreeMap::new() };
         let rules = self.config.destinations.iter().find(|it| it.applies_to(self.name.namespace(), &Labels::new()));
 
         let policy_of = |port| {

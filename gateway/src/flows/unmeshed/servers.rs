@@ -151,7 +151,8 @@ impl UnmeshedServers {
         }
 
         let ports = workload.ports_at(address);
-        let host_hops = host_hops(&view, service);
+        // Without its service, a host would be dialled without its TLS.
+        let host_hops = view.services.get(service).ok_or_else(no_endpoint)?.host_hops();
         let key = Key { pod, identity, address };
         if let Some(engine) = engines.get(&key).filter(|engine| engine.ports == ports && engine.host_hops == host_hops)
         {
