@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-/// The ranges of automatic addresses: a /16 of class E, which no network uses, and a part of 2001:2::/48 (RFC 5180).
+/// The ranges of automatic addresses: a /16 of class E, which few networks use, and a part of 2001:2::/48 (RFC 5180).
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum AddressRange {
     /// Istio's ranges, for the hosts of ServiceEntries.

@@ -8,12 +8,13 @@ use mesh::model::{ServiceName, may_gateways_dial};
 
 use super::cluster::{AddressOwner, HostStatus, LocalCluster};
 use super::exported_hosts::workload_key;
+use crate::auto_addresses::AddressRange;
 
 /// Maximum number of addresses that gateways use for one host.
 const ADDRESSES_MAX: usize = 16;
 
-/// The first octet from which IPv4 addresses are reserved (class E). The mesh's virtual addresses are among them.
-const RESERVED_FROM: u8 = 240;
+/// The first octets of the IPv4 addresses that the hub and the agents allocate to services and to other clusters' pods.
+const CLUSTERSET_OCTETS: [u8; 2] = [242, 243];
 
 /// The DNS answer for each exported host, by host name.
 pub type HostAnswers = BTreeMap<String, HostAnswer>;
@@ -108,7 +109,13 @@ impl Owners<'_> {
             return Some(AddressOwner::Pod);
         }
 
-        let is_virtual = matches!(address, IpAddr::V4(address) if address.octets()[0] >= RESERVED_FROM);
-        (is_virtual || self.of_services.contains(&address)).then_some(AddressOwner::Service)
+        (is_virtual(address) || self.of_services.contains(&address)).then_some(AddressOwner::Service)
     }
+}
+
+/// Whether an address is in a range from which the mesh allocates. The rest of 240.0.0.0/4 can have real hosts, because
+/// Google Cloud allows subnets there.
+fn is_virtual(address: IpAddr) -> bool {
+    matches!(address, IpAddr::V4(address) if CLUSTERSET_OCTETS.contains(&address.octets()[0]))
+        || [AddressRange::Entries, AddressRange::Services].iter().any(|range| range.contains(address))
 }

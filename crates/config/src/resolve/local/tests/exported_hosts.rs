@@ -122,7 +122,12 @@ fn one_address_inside_the_cluster_rejects_the_whole_answer() {
         ("10.1.0.7", AddressOwner::Pod),
         ("10.96.0.7", AddressOwner::Service),
         ("10.96.0.9", AddressOwner::Service),
+        ("240.240.0.1", AddressOwner::Service),
+        ("240.241.255.254", AddressOwner::Service),
+        ("242.0.0.1", AddressOwner::Service),
         ("243.0.0.1", AddressOwner::Service),
+        ("2001:2::f0f0:1", AddressOwner::Service),
+        ("255.255.255.255", AddressOwner::Gateway),
         ("10.1.0.2", AddressOwner::Gateway),
         ("127.0.0.1", AddressOwner::Gateway),
         ("::1", AddressOwner::Gateway),
@@ -130,6 +135,14 @@ fn one_address_inside_the_cluster_rejects_the_whole_answer() {
         let (status, endpoint) = answered(&["192.0.2.1", address], None);
         assert_eq!(status, HostStatus::Rejected(ip(address), owner));
         assert!(!endpoint.ready && endpoint.address.is_unspecified(), "{address}");
+    }
+}
+
+#[test]
+fn a_host_may_have_a_class_e_address_that_the_mesh_does_not_use() {
+    for address in ["240.0.0.5", "240.239.255.254", "240.242.0.1", "241.255.255.254", "244.0.0.1", "255.0.0.1"] {
+        let (status, endpoint) = answered(&[address], None);
+        assert_eq!((status, endpoint.address), (HostStatus::Resolved, ip(address)));
     }
 }
 
