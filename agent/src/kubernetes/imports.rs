@@ -11,6 +11,7 @@
 //!
 //! [`desired()`] and [`diff()`] are pure; [`run`] executes their difference for the services that have changed.
 
+mod backend;
 mod desired;
 mod diff;
 mod objects;
@@ -37,6 +38,7 @@ use tokio_util::sync::CancellationToken;
 use crate::exports::signed_exports::SignedExports;
 use crate::facts::RemoteFacts;
 use crate::kubernetes::retries::Retries;
+use crate::kubernetes::watch::Objects;
 use desired::{Inputs, desired, foreign_imports};
 use diff::{Change, diff, postpone_statuses};
 pub(crate) use objects::{FIELD_MANAGER, MANAGED_BY, labels};
@@ -64,6 +66,8 @@ pub(crate) struct ImportSources {
     pub(crate) cluster: ClusterName,
     /// What proxies get. The first one must be compiled from complete lists of the cluster's objects.
     pub(crate) snapshots: watch::Receiver<Option<Arc<Snapshot>>>,
+    /// The cluster's objects, for the pods that slices name.
+    pub(crate) objects: watch::Receiver<Arc<Objects>>,
     /// The other clusters' exports.
     pub(crate) facts: watch::Receiver<Arc<RemoteFacts>>,
     /// This cluster's exports.
@@ -129,6 +133,7 @@ impl ImportSources {
     async fn changed(&mut self) -> Result<(), watch::error::RecvError> {
         tokio::select! {
             changed = self.snapshots.changed() => changed,
+            changed = self.objects.changed() => changed,
             changed = self.facts.changed() => changed,
             changed = self.signed_exports.changed() => changed,
             changed = self.may_write.changed() => changed,
@@ -269,7 +274,10 @@ impl Reconciler {
         let snapshot = self.sources.snapshots.borrow_and_update().clone().filter(|_| is_ready);
         let facts = Arc::clone(&self.sources.facts.borrow_and_update());
         let own_exports = Arc::clone(&self.sources.signed_exports.borrow_and_update());
-        let sources = snapshot.map(|snapshot| ClustersetSources { snapshot, facts, own_exports });
+        let inventory = self.sources.objects.borrow_and_update().inventory.clone();
+        let pods = inventory.map(|inventory| inventory.pods.clone()).unwrap_or_default();
+
+        let sources = snapshot.map(|snapshot| ClustersetSources { snapshot, facts, own_exports, pods });
         match (std::mem::replace(&mut self.compared, sources.clone()), &sources) {
             (Some(before), Some(sources)) => sources.add_changes_since(&before, &mut self.outdated),
             _ => self.outdated = Outdated::All,

@@ -219,6 +219,7 @@ impl Cluster {
         let sources = ImportSources {
             cluster: config.cluster.clone(),
             snapshots: state.snapshots,
+            objects: self.objects(),
             facts: state.facts.clone(),
             signed_exports: state.signed_exports.clone(),
             may_write: self.replica.leads.clone(),

@@ -98,6 +98,12 @@ rules:
   - update
   - delete
 - apiGroups:
+  - discovery.k8s.io
+  resources:
+  - endpointslices/restricted
+  verbs:
+  - create
+- apiGroups:
   - ""
   resourceNames:
   - istio
@@ -670,7 +676,7 @@ spec:
       the agent may write only the Services and EndpointSlices that it derives from
       imports
     reason: Forbidden
-  - expression: "object == null || (object.metadata.name.startsWith('derived-') && (request.resource.resource == 'services' ? size(object.spec.?externalIPs.orValue([])) == 0 : object.metadata.?labels[?'kubernetes.io/service-name'].orValue('derived-').startsWith('derived-') || !object.metadata.?labels[?'multicluster.kubernetes.io/source-cluster'].hasValue()))"
+  - expression: "object == null || (request.resource.resource == 'services' ? object.metadata.name.startsWith('derived-') && size(object.spec.?externalIPs.orValue([])) == 0 : object.metadata.?labels[?'multicluster.kubernetes.io/source-cluster'].hasValue() ? object.metadata.name.startsWith('derived-') && object.metadata.?labels[?'kubernetes.io/service-name'].orValue('derived-').startsWith('derived-') : object.metadata.name.startsWith('derived-') || object.metadata.name.startsWith(object.metadata.?labels[?'kubernetes.io/service-name'].orValue('derived-') + '.isthmus-failover-'))"
     message: >-
       the agent may write only the Services and EndpointSlices that it derives from
       imports

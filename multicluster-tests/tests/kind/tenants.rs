@@ -139,7 +139,7 @@ async fn mistakes_are_rejected_when_they_are_applied(scenario: &KindScenario) {
 
 async fn only_a_global_service_gets_endpoints_from(scenario: &KindScenario, agent: &str, mut slice: Value) {
     let create = |slice: &Value| format!("{agent} -n shop create --dry-run=server -f - <<'END'\n{slice}\nEND");
-    slice["metadata"]["name"] = json!("derived-a");
+    slice["metadata"]["name"] = json!("pay.isthmus-failover-ipv4-0");
     let why = refusal(scenario, &create(&slice)).await;
     assert!(why.contains("only to a Service with the label isthmus.dev/global=true"), "{why}");
 
@@ -147,15 +147,23 @@ async fn only_a_global_service_gets_endpoints_from(scenario: &KindScenario, agen
     scenario.until(&create(&slice), "created").await;
 
     // With the label, only one admission policy denies the name. Of two, the API server would report either.
-    let mut misnamed = slice.clone();
-    misnamed["metadata"]["name"] = json!("a");
-    let why = refusal(scenario, &create(&misnamed)).await;
-    assert!(why.contains("that it derives from imports"), "{why}");
+    let mut renamed = slice.clone();
+    for name in ["a", "pay-x2x4q", "other.isthmus-failover-ipv4-0"] {
+        renamed["metadata"]["name"] = json!(name);
+        let why = refusal(scenario, &create(&renamed)).await;
+        assert!(why.contains("that it derives from imports"), "{name}: {why}");
+    }
+
+    // An agent of 0.6.0 names the slice after the derived Service.
+    renamed["metadata"]["name"] = json!("derived-a-global.failover-ipv4-0");
+    scenario.sh(&create(&renamed)).await;
     scenario.sh("east -n shop label service pay isthmus.dev/global-").await;
 
-    slice["metadata"]["labels"]["multicluster.kubernetes.io/source-cluster"] = json!("west");
-    let why = refusal(scenario, &create(&slice)).await;
-    assert!(why.contains("that it derives from imports"), "{why}");
+    for mut slice in [slice, renamed] {
+        slice["metadata"]["labels"]["multicluster.kubernetes.io/source-cluster"] = json!("west");
+        let why = refusal(scenario, &create(&slice)).await;
+        assert!(why.contains("that it derives from imports"), "{why}");
+    }
 }
 
 async fn the_agent_writes_only_what_is_its_own(scenario: &KindScenario) {

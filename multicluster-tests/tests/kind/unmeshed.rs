@@ -182,6 +182,11 @@ async fn a_global_service_fails_over_without_dns(scenario: &KindScenario, corefi
     scenario.until(call, FROM_WEST).await;
     scenario.assert_fails(&curl("web", "reviews"), &[UNRESOLVED]).await;
 
+    step("the slice has what ingress controllers and load balancers read");
+    let fields = "{range .endpoints[*]}{.targetRef.name} on {.nodeName}, {end}";
+    let slice = format!("east get endpointslice reviews.isthmus-failover-ipv4-0 -o 'jsonpath={fields}'");
+    scenario.until(&slice, "gateway-0 on east-").await;
+
     step("a local pod takes over, and fails");
     let local =
         "sed '/^---$/,$!d; s/value: west/value: east/; /^kind: Service$/,$d' deploy/samples/reviews.yaml | sed '$d'";

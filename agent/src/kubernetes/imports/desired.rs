@@ -94,7 +94,7 @@ fn of_service(inputs: &Inputs<'_>, service: &ClustersetService) -> Vec<(PartKey,
 
     let slices = match service.merged.headless {
         true => headless_slices(service, &metadata(&derived.name)),
-        false => slices(inputs.cluster, &inputs.clusterset.gateways, service, &ips, &metadata(&derived.name)),
+        false => slices(inputs.cluster, inputs.clusterset, service, &ips, &metadata(&derived.name)),
     };
     let failover = failover_slices(&inputs.clusterset.gateways, service, &metadata(&derived.name));
     for slice in slices.into_iter().chain(failover) {

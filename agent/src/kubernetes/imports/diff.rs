@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use super::objects::{FIELD_MANAGER, Part, PartKey, SERVICE_NAME};
 use super::observed::{Observed, is_terminating};
+use super::slices::KUBERNETES_SERVICE_NAME;
 
 /// One request to the API server.
 #[derive(Debug, Clone, PartialEq)]
@@ -46,14 +47,19 @@ pub(crate) fn diff(desired: &BTreeMap<PartKey, Value>, observed: &Observed) -> V
             changes.push((key.clone(), Change::Apply { fields: fields.clone(), new: known.is_none() }));
         }
     }
+
+    let new_slices = desired.iter().filter(|(key, _)| key.part == Part::EndpointSlice && observed.get(key).is_none());
+    let awaited: BTreeSet<_> = new_slices.flat_map(|(_, slice)| targets(slice)).collect_tree();
     let ours: Vec<(PartKey, &Value)> = observed.ours().filter(|(_, object)| !is_terminating(object)).collect();
     let (wanted, unwanted): (Vec<_>, Vec<_>) = ours.into_iter().partition(|(key, _)| desired.contains_key(key));
     let owners: BTreeSet<&str> =
         wanted.iter().filter(|(key, _)| key.part == Part::Import).map(|(_, object)| uid(object)).collect_tree();
     for (key, object) in unwanted {
         let owner = object["metadata"]["ownerReferences"][0]["uid"].as_str();
+        // A slice stays until the one that takes over its endpoints exists, so that the Service is never without them.
+        let awaits_successor = targets(object).any(|target| awaited.contains(&target));
         // The garbage collector deletes what belongs to a ServiceImport that is gone.
-        if owner.is_none_or(|owner| owners.contains(owner)) {
+        if !awaits_successor && owner.is_none_or(|owner| owners.contains(owner)) {
             changes.push((key, Change::Delete { uid: uid(object).to_owned() }));
         }
     }
@@ -71,6 +77,15 @@ pub(crate) fn postpone_statuses(changes: &mut Vec<(PartKey, Change)>) {
     };
     let postponed: BTreeSet<PartKey> = changes.iter().filter_map(status_of).collect_tree();
     changes.retain(|(key, _)| !postponed.contains(key));
+}
+
+/// The addresses of a slice, each with the namespace and the name of the Service that leads to it.
+fn targets(slice: &Value) -> impl Iterator<Item = [&str; 3]> {
+    let metadata = &slice["metadata"];
+    slice["endpoints"].as_array().into_iter().flatten().filter_map(move |endpoint| {
+        let service = metadata["labels"][KUBERNETES_SERVICE_NAME].as_str()?;
+        Some([metadata["namespace"].as_str()?, service, endpoint["addresses"][0].as_str()?])
+    })
 }
 
 /// Somebody has added it, and so put local pods behind the address of an import.

@@ -77,13 +77,21 @@ pub(crate) fn derived_name(service: &ServiceName) -> String {
     format!("derived-{}", (0..10).rev().map(digit).collect::<String>())
 }
 
+/// The beginning of the names of a global Service's failover slices. No Service has a dot in its name, so these names
+/// differ from those of other Services, and from those that Kubernetes generates. The agent's admission policy requires
+/// this form.
+pub(crate) fn failover_prefix(service: &ServiceName) -> String {
+    format!("{}.isthmus-failover-", service.name())
+}
+
 /// The service to which an object belongs. `None` unless it has the name and the label that the agent gives it.
 pub(crate) fn service_of(key: &PartKey, label: Option<&str>) -> Option<ServiceName> {
     if key.object().part == Part::Import {
         return format!("{}/{}", key.namespace, key.name).parse().ok();
     }
     let service = format!("{}/{}", key.namespace, label?).parse().ok()?;
-    key.name.starts_with(&derived_name(&service)).then_some(service)
+    let is_failover = key.part == Part::EndpointSlice && key.name.starts_with(&failover_prefix(&service));
+    (is_failover || key.name.starts_with(&derived_name(&service))).then_some(service)
 }
 
 /// The labels of all objects that the agent makes.

@@ -10,7 +10,7 @@ use mesh::CollectTree as _;
 use mesh::model::ServiceName;
 use serde_json::Value;
 
-use super::objects::{FIELD_MANAGER, Part, PartKey, SERVICE_NAME, derived_name, is_ours};
+use super::objects::{FIELD_MANAGER, Part, PartKey, SERVICE_NAME, derived_name, failover_prefix, is_ours};
 
 /// The clusterset addresses of services.
 pub(crate) type ClustersetAddresses = BTreeMap<ServiceName, Vec<IpAddr>>;
@@ -68,7 +68,7 @@ pub(crate) struct Observed {
     imports: Mirror<Value>,
     /// Derived Services.
     services: Mirror<Value>,
-    /// The EndpointSlices of the derived Services.
+    /// The EndpointSlices of the derived Services, and the failover slices.
     slices: Mirror<Value>,
 }
 
@@ -110,7 +110,9 @@ impl Observed {
             self.namespaces.copy_to(&mut part.namespaces, "", namespace, |name| name == namespace);
             self.imports.copy_to(&mut part.imports, namespace, service.name(), |name| name == service.name());
             self.services.copy_to(&mut part.services, namespace, &derived, |name| name.starts_with(&derived));
-            self.slices.copy_to(&mut part.slices, namespace, &derived, |name| name.starts_with(&derived));
+            for prefix in [derived, failover_prefix(service)] {
+                self.slices.copy_to(&mut part.slices, namespace, &prefix, |name| name.starts_with(&prefix));
+            }
         }
         part
     }

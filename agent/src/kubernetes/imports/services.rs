@@ -1,7 +1,6 @@
 //! The services of the clusterset, read from what proxies get: policy is decided once, by the compiler.
 
 use std::collections::BTreeSet;
-use std::net::IpAddr;
 use std::sync::Arc;
 
 use discovery::Kind;
@@ -9,11 +8,12 @@ use discovery::server::Snapshot;
 use imbl::OrdMap;
 use mesh::CollectTree as _;
 use mesh::model::{
-    ClusterExport, ClusterName, HostEntry, HostPod, HostPort, LocalGateway, MergedExport, Service, changed_keys,
-    changed_shared_keys, merge_exports,
+    ClusterExport, ClusterName, HostEntry, HostPod, HostPort, LocalGateway, MergedExport, SYSTEM_NAMESPACE, Service,
+    changed_keys, changed_shared_keys, merge_exports,
 };
 use prost::Message;
 
+use super::backend::{Backend, Pods};
 use super::outdated::Outdated;
 use crate::exports::signed_exports::SignedExports;
 use crate::facts::RemoteFacts;
@@ -38,8 +38,10 @@ pub(crate) struct ClustersetService {
 pub(crate) struct Clusterset {
     /// The services, ordered by name.
     pub(crate) services: Vec<ClustersetService>,
-    /// Addresses of this cluster's gateways.
-    pub(crate) gateways: BTreeSet<IpAddr>,
+    /// This cluster's gateways.
+    pub(crate) gateways: BTreeSet<Backend>,
+    /// This cluster's pods.
+    pub(crate) pods: Pods,
 }
 
 /// What a [`Clusterset`] is read from.
@@ -49,16 +51,19 @@ pub(crate) struct ClustersetSources {
     /// The exports of other clusters.
     pub(crate) facts: Arc<RemoteFacts>,
     pub(crate) own_exports: Arc<SignedExports>,
+    /// The pods of this cluster, which are at least as new as the snapshot.
+    pub(crate) pods: Pods,
 }
 
 impl ClustersetSources {
     /// Adds the services that may differ from those of earlier sources.
     pub(crate) fn add_changes_since(&self, before: &Self, outdated: &mut Outdated) {
-        let [old, new] = [&before.snapshot, &self.snapshot];
-        if !old.of_kind(Kind::LocalGateway).eq(new.of_kind(Kind::LocalGateway)) {
+        if before.gateways() != self.gateways() {
             *outdated = Outdated::All;
             return;
         }
+
+        let [old, new] = [&before.snapshot, &self.snapshot];
         let none = OrdMap::new();
         let changed = [Kind::Service, Kind::HostEntry].into_iter().flat_map(|kind| {
             let [old, new] = [old, new].map(|it| it.resources.get(&kind).unwrap_or(&none));
@@ -80,7 +85,7 @@ impl ClustersetSources {
 
     /// The clusterset, with only the outdated services.
     pub(crate) fn read(&self, outdated: &Outdated) -> Clusterset {
-        let Self { snapshot, facts, own_exports } = self;
+        let Self { snapshot, facts, own_exports, .. } = self;
         let accepted = &facts.accepted;
         let names = match outdated {
             Outdated::All => Vec::from_iter(snapshot.shared_services.iter()),
@@ -88,11 +93,6 @@ impl ClustersetSources {
                 names.iter().filter_map(|it| snapshot.shared_services.get(&it.to_string())).collect()
             }
         };
-
-        let gateways = snapshot.of_kind(Kind::LocalGateway).filter_map(|(_, entry)| {
-            let gateway = api::discovery::LocalGateway::decode(entry.bytes.as_slice()).ok()?;
-            Some(LocalGateway::try_from(&gateway).ok()?.hbone_address.ip())
-        });
 
         let services = names.into_iter().filter_map(|name| {
             let entry = snapshot.get(Kind::Service, name)?;
@@ -112,7 +112,17 @@ impl ClustersetSources {
             Some(ClustersetService { merged: merge_exports(&exports)?, clusters, service, pods, local_ports })
         });
 
-        Clusterset { services: services.collect(), gateways: gateways.collect_tree() }
+        Clusterset { services: services.collect(), gateways: self.gateways(), pods: self.pods.clone() }
+    }
+
+    /// The gateways, which have the names of their pods.
+    fn gateways(&self) -> BTreeSet<Backend> {
+        let gateways = self.snapshot.of_kind(Kind::LocalGateway).filter_map(|(_, entry)| {
+            let gateway = api::discovery::LocalGateway::decode(entry.bytes.as_slice()).ok()?;
+            let LocalGateway { name, hbone_address, .. } = LocalGateway::try_from(&gateway).ok()?;
+            Some(Backend::new(hbone_address.ip(), SYSTEM_NAMESPACE, &name, &self.pods))
+        });
+        gateways.collect_tree()
     }
 }
 

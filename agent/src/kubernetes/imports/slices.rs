@@ -3,34 +3,42 @@
 //! A port leads to the gateways if policy allows unmeshed clients, and otherwise to the ready pods of this cluster.
 //! `mesh::model::virtual_ports` applies the same rule in other network modes. A global Service without a ready pod also
 //! gets slices that lead to the gateways. The slices of a headless service list its pods, for other software.
+//!
+//! The name of a slice begins with that of its Service, because ingress-nginx reads no other slices.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
-use k8s_openapi::api::discovery::v1::{Endpoint, EndpointConditions, EndpointPort, EndpointSlice};
+use k8s_openapi::api::discovery::v1::{Endpoint, EndpointPort, EndpointSlice};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use mesh::CollectTree as _;
 use mesh::model::{ClusterName, HostPod, HostPort, MergedExport, PortTransport, ServicePort};
 
-use super::objects::{FIELD_MANAGER, SOURCE_CLUSTER};
-use super::services::ClustersetService;
+use super::backend::{Backend, Pods};
+use super::objects::{FIELD_MANAGER, SOURCE_CLUSTER, failover_prefix};
+use super::services::{Clusterset, ClustersetService};
 
 /// The label by which kube-proxy finds the slices of a Service.
-const KUBERNETES_SERVICE_NAME: &str = federation_crds::SERVICE_NAME_LABEL;
+pub(super) const KUBERNETES_SERVICE_NAME: &str = federation_crds::SERVICE_NAME_LABEL;
 /// The label that tells Kubernetes' own controller to keep its hands off.
 const SLICE_MANAGED_BY: &str = "endpointslice.kubernetes.io/managed-by";
 /// The label that tells kube-proxy to skip a slice.
 const HEADLESS: &str = "service.kubernetes.io/headless";
-/// The text that replaces the cluster name in the names of failover slices. No cluster has a dot in its name, so the
-/// names cannot collide.
-const FAILOVER: &str = "global.failover";
 /// Endpoints of one slice (a limit of the API).
 const MAX_ENDPOINTS: usize = 1000;
 
 /// Addresses that serve the same ports at the same numbers.
 struct Backends {
     ports: Vec<EndpointPort>,
-    addresses: BTreeSet<IpAddr>,
+    addresses: BTreeSet<Backend>,
+}
+
+/// What the slices of one Service and one source have in common.
+struct Template {
+    /// Their metadata, without a name.
+    metadata: ObjectMeta,
+    /// The beginning of their names.
+    prefix: String,
 }
 
 /// The name of a port in the derived Service and its EndpointSlices. With several ports each needs one, and the union of
@@ -51,7 +59,7 @@ pub(crate) fn transport(port: &ServicePort) -> &'static str {
 /// that of the derived Service, `ips` are its addresses.
 pub(crate) fn slices(
     own: &ClusterName,
-    gateways: &BTreeSet<IpAddr>,
+    Clusterset { gateways, pods, .. }: &Clusterset,
     service: &ClustersetService,
     ips: &[String],
     metadata: &ObjectMeta,
@@ -72,17 +80,18 @@ pub(crate) fn slices(
             known.push(Backends { ports, addresses: gateways.clone() });
         }
     }
-    let local = local_backends(service, |port| by_gateways(port).is_none());
+    let local = local_backends(service, pods, |port| by_gateways(port).is_none());
     if !local.is_empty() {
         backends.entry(own).or_default().extend(local);
     }
 
     let v6_only = !ips.is_empty() && ips.iter().all(|ip| ip.contains(':'));
     let slices = backends.into_iter().flat_map(|(cluster, backends)| {
-        let mut slices = of_source(cluster.as_str(), &backends, metadata);
+        let template = Template::of_cluster(cluster, metadata);
+        let mut slices = template.slices(&backends);
         if slices.is_empty() {
             let family = if v6_only { Family::IPv6 } else { Family::IPv4 };
-            slices.push(slice(metadata, cluster.as_str(), (family, 0), Vec::new(), Vec::new()));
+            slices.push(template.slice((family, 0), Vec::new(), Vec::new()));
         }
         slices
     });
@@ -92,7 +101,7 @@ pub(crate) fn slices(
 /// The slices that lead the cluster's own Service to the gateways, at the ports that [fail over](mesh::model::Service::failover_listener).
 /// `metadata` is that of the derived Service, so the import owns them and they never count as local endpoints.
 pub(crate) fn failover_slices(
-    gateways: &BTreeSet<IpAddr>,
+    gateways: &BTreeSet<Backend>,
     ClustersetService { service, local_ports, .. }: &ClustersetService,
     metadata: &ObjectMeta,
 ) -> Vec<EndpointSlice> {
@@ -107,10 +116,14 @@ pub(crate) fn failover_slices(
         return Vec::new();
     }
 
-    let mut slices = of_source(FAILOVER, &[Backends { ports, addresses: gateways.clone() }], metadata);
-    for labels in slices.iter_mut().filter_map(|slice| slice.metadata.labels.as_mut()) {
-        labels.remove(SOURCE_CLUSTER);
-        labels.insert(KUBERNETES_SERVICE_NAME.to_owned(), service.name.name().to_owned());
+    let labels = [(KUBERNETES_SERVICE_NAME, service.name.name())];
+    let template = Template::new(failover_prefix(&service.name), metadata, &labels);
+    let mut slices = template.slices(&[Backends { ports, addresses: gateways.clone() }]);
+
+    // With `internalTrafficPolicy: Local`, kube-proxy would let the clients on a gateway's node leave the cluster.
+    if service.config.node_local {
+        let endpoints = slices.iter_mut().flat_map(|slice| slice.endpoints.iter_mut().flatten());
+        endpoints.for_each(|endpoint| endpoint.node_name = None);
     }
     slices
 }
@@ -120,21 +133,22 @@ pub(crate) fn headless_slices(service: &ClustersetService, metadata: &ObjectMeta
     let mut slices = Vec::new();
     for cluster in &service.clusters {
         let before = slices.len();
+        let template = Template::of_cluster(cluster, metadata);
         let pods: Vec<&HostPod> = service.pods.iter().filter(|pod| pod.cluster == *cluster).collect();
         let ports: Vec<EndpointPort> =
             service.merged.ports.iter().map(|port| endpoint_port(service, port, port.number)).collect();
         for family in [Family::IPv4, Family::IPv6] {
             let of_pod = |pod: &&HostPod| {
                 let address = pod.addresses.iter().find(|address| family.has(address))?;
-                Some(Endpoint { hostname: pod.hostname.clone(), ..endpoint(address) })
+                Some(Endpoint { hostname: pod.hostname.clone(), ..Backend::without_pod(*address).endpoint() })
             };
             let endpoints: Vec<Endpoint> = pods.iter().filter_map(of_pod).collect();
             for (number, endpoints) in endpoints.chunks(MAX_ENDPOINTS).enumerate() {
-                slices.push(slice(metadata, cluster.as_str(), (family, number), ports.clone(), endpoints.to_vec()));
+                slices.push(template.slice((family, number), ports.clone(), endpoints.to_vec()));
             }
         }
         if slices.len() == before {
-            slices.push(slice(metadata, cluster.as_str(), (Family::IPv4, 0), Vec::new(), Vec::new()));
+            slices.push(template.slice((Family::IPv4, 0), Vec::new(), Vec::new()));
         }
     }
 
@@ -146,14 +160,16 @@ pub(crate) fn headless_slices(service: &ClustersetService, metadata: &ObjectMeta
 }
 
 /// The ready pods of this cluster, by the ports that they serve.
-fn local_backends(service: &ClustersetService, wanted: impl Fn(&ServicePort) -> bool) -> Vec<Backends> {
+fn local_backends(service: &ClustersetService, pods: &Pods, wanted: impl Fn(&ServicePort) -> bool) -> Vec<Backends> {
     let wanted: Vec<&ServicePort> = service.merged.ports.iter().filter(|port| wanted(port)).collect();
-    let mut backends: BTreeMap<Vec<(usize, u16)>, BTreeSet<IpAddr>> = BTreeMap::new();
+    let namespace = service.service.name.namespace().as_str();
+    let mut backends: BTreeMap<Vec<(usize, u16)>, BTreeSet<Backend>> = BTreeMap::new();
     for endpoint in service.service.clusterset_endpoints().iter().filter(|endpoint| endpoint.ready) {
         let served = |(index, port): (usize, &&ServicePort)| Some((index, *endpoint.ports.get(&port.number)?));
         let served: Vec<(usize, u16)> = wanted.iter().enumerate().filter_map(served).collect();
         if !served.is_empty() {
-            backends.entry(served).or_default().extend(endpoint.addresses());
+            let backend = |address| Backend::new(address, namespace, &endpoint.name, pods);
+            backends.entry(served).or_default().extend(endpoint.addresses().map(backend));
         }
     }
     let backends = backends.into_iter().map(|(served, addresses)| {
@@ -177,52 +193,55 @@ impl Family {
     }
 }
 
-/// Builds the slices for the backends of one `source`, which is a cluster name or [`FAILOVER`].
-fn of_source(source: &str, backends: &[Backends], metadata: &ObjectMeta) -> Vec<EndpointSlice> {
-    let mut slices = Vec::new();
-    for family in [Family::IPv4, Family::IPv6] {
-        let mut number = 0;
-        for Backends { ports, addresses } in backends {
-            let endpoints: Vec<Endpoint> = addresses.iter().filter(|it| family.has(it)).map(endpoint).collect();
-            for endpoints in endpoints.chunks(MAX_ENDPOINTS) {
-                slices.push(slice(metadata, source, (family, number), ports.clone(), endpoints.to_vec()));
-                number += 1;
+impl Template {
+    /// `derived` is the metadata of the derived Service.
+    fn new(prefix: String, derived: &ObjectMeta, labels: &[(&str, &str)]) -> Self {
+        let own = labels.iter().chain(&[(SLICE_MANAGED_BY, FIELD_MANAGER)]);
+        let own = own.map(|(key, value)| ((*key).to_owned(), (*value).to_owned()));
+        let labels = derived.labels.clone().into_iter().flatten().chain(own).collect_tree();
+
+        Self { metadata: ObjectMeta { name: None, labels: Some(labels), ..derived.clone() }, prefix }
+    }
+
+    /// For the slices of a derived Service that stand for one cluster.
+    fn of_cluster(cluster: &ClusterName, derived: &ObjectMeta) -> Self {
+        let service = derived.name.as_deref().unwrap_or_default();
+        let labels = [(KUBERNETES_SERVICE_NAME, service), (SOURCE_CLUSTER, cluster.as_str())];
+        Self::new(format!("{service}-{cluster}-"), derived, &labels)
+    }
+
+    fn slices(&self, backends: &[Backends]) -> Vec<EndpointSlice> {
+        let mut slices = Vec::new();
+        for family in [Family::IPv4, Family::IPv6] {
+            let mut number = 0;
+            for Backends { ports, addresses } in backends {
+                let of_family = addresses.iter().filter(|it| family.has(&it.address));
+                let endpoints: Vec<Endpoint> = of_family.map(Backend::endpoint).collect();
+                for endpoints in endpoints.chunks(MAX_ENDPOINTS) {
+                    slices.push(self.slice((family, number), ports.clone(), endpoints.to_vec()));
+                    number += 1;
+                }
             }
         }
+        slices
     }
-    slices
-}
 
-/// One slice. Its name contains the family, which cannot be changed.
-fn slice(
-    metadata: &ObjectMeta,
-    source: &str,
-    (family, number): (Family, usize),
-    ports: Vec<EndpointPort>,
-    endpoints: Vec<Endpoint>,
-) -> EndpointSlice {
-    let service = metadata.name.clone().unwrap_or_default();
-    let address_type = if family == Family::IPv4 { "IPv4" } else { "IPv6" };
-    let own_labels =
-        [(KUBERNETES_SERVICE_NAME, service.as_str()), (SLICE_MANAGED_BY, FIELD_MANAGER), (SOURCE_CLUSTER, source)];
-    let own_labels = own_labels.map(|(key, value)| (key.to_owned(), value.to_owned()));
-    EndpointSlice {
-        metadata: ObjectMeta {
-            name: Some(format!("{service}-{source}-{}-{number}", address_type.to_ascii_lowercase())),
-            labels: Some(metadata.labels.clone().into_iter().flatten().chain(own_labels).collect_tree()),
-            ..metadata.clone()
-        },
-        address_type: address_type.to_owned(),
-        endpoints: Some(endpoints),
-        ports: Some(ports),
-    }
-}
+    /// One slice. Its name contains the family, which cannot be changed.
+    fn slice(
+        &self,
+        (family, number): (Family, usize),
+        ports: Vec<EndpointPort>,
+        endpoints: Vec<Endpoint>,
+    ) -> EndpointSlice {
+        let address_type = if family == Family::IPv4 { "IPv4" } else { "IPv6" };
+        let name = format!("{}{}-{number}", self.prefix, address_type.to_ascii_lowercase());
 
-fn endpoint(address: &IpAddr) -> Endpoint {
-    Endpoint {
-        addresses: vec![address.to_string()],
-        conditions: Some(EndpointConditions { ready: Some(true), ..EndpointConditions::default() }),
-        ..Endpoint::default()
+        EndpointSlice {
+            metadata: ObjectMeta { name: Some(name), ..self.metadata.clone() },
+            address_type: address_type.to_owned(),
+            endpoints: Some(endpoints),
+            ports: Some(ports),
+        }
     }
 }
 

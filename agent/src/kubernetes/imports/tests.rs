@@ -1,6 +1,7 @@
 //! From exports to objects, first without an API server, then with one in memory.
 
 pub(crate) mod api_server;
+mod readers;
 mod running;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,6 +15,7 @@ use mesh::model::{
 };
 use serde_json::{Value, json};
 
+use super::backend::{Backend, Pods};
 use super::objects::{Part, derived_name};
 use super::services::{Clusterset, ClustersetService};
 use super::*;
@@ -94,9 +96,20 @@ fn pod(name: &str, address: &str, ready: bool, ports: &[(u16, u16)]) -> Endpoint
     }
 }
 
+/// A pod as the inventory has it, on the node `one`.
+fn scheduled(address: &str, locality: &str) -> config::Pod {
+    let addresses = vec![address.parse().expect("an address")];
+    config::Pod { addresses, node: Some("one".into()), locality: locality.into(), ..Default::default() }
+}
+
 fn clusterset(service: ClustersetService) -> Clusterset {
-    let gateways = ["10.0.0.2", "10.0.0.3"].map(|address| address.parse().expect("an address"));
-    Clusterset { services: vec![service], gateways: gateways.into() }
+    let gateways = [("gateway-0", "10.0.0.2"), ("gateway-1", "10.0.0.3")];
+    let pod = |(name, address): &(&str, &str)| (format!("isthmus-system/{name}"), scheduled(address, "eu/eu-1"));
+    let pods: Pods = gateways.iter().map(pod).collect();
+
+    let gateways = gateways
+        .map(|(name, address)| Backend::new(address.parse().expect("an address"), "isthmus-system", name, &pods));
+    Clusterset { services: vec![service], gateways: gateways.into(), pods }
 }
 
 /// An API server with the namespace `default` and nothing else.
@@ -255,7 +268,7 @@ fn a_global_service_leads_to_the_gateways_only_while_it_has_no_ready_pod() {
         reviews.service.global = is_global;
         reviews.service.endpoints = vec![pod("a", "10.1.0.1", is_ready, &[(9080, 8080)])];
         settle(&clusterset(reviews.clone()), &mut observed);
-        object(&observed, Part::EndpointSlice, &format!("{}-global.failover-ipv4-0", derived())).clone()
+        object(&observed, Part::EndpointSlice, "reviews.isthmus-failover-ipv4-0").clone()
     };
 
     assert_eq!(failover_slice(false, false), Value::Null);
@@ -370,7 +383,8 @@ fn a_headless_service_is_imported_without_an_address() {
     let slice = format!("{}-west-ipv4-0", derived());
     assert_eq!(left, ["ServiceImport default/reviews".to_owned(), format!("EndpointSlice default/{slice}")]);
     let slice = object(&observed, Part::EndpointSlice, &slice);
-    let endpoint = json!({"addresses": ["242.0.0.1"], "hostname": "db-0", "conditions": {"ready": true}});
+    let conditions = json!({"ready": true, "serving": true, "terminating": false});
+    let endpoint = json!({"addresses": ["242.0.0.1"], "hostname": "db-0", "conditions": conditions});
     assert_eq!(slice["endpoints"], json!([endpoint]));
     assert_eq!(slice["metadata"]["labels"].get("kubernetes.io/service-name"), None, "kube-proxy has nothing to do");
     let import = object(&observed, Part::Import, "reviews");

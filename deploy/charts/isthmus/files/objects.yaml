@@ -77,6 +77,12 @@ ClusterRole isthmus-agent:
     - update
     - delete
   - apiGroups:
+    - discovery.k8s.io
+    resources:
+    - endpointslices/restricted
+    verbs:
+    - create
+  - apiGroups:
     - ""
     resourceNames:
     - istio
@@ -649,7 +655,7 @@ ValidatingAdmissionPolicy isthmus-agent:
         the agent may write only the Services and EndpointSlices that it derives from
         imports
       reason: Forbidden
-    - expression: "object == null || (object.metadata.name.startsWith('derived-') && (request.resource.resource == 'services' ? size(object.spec.?externalIPs.orValue([])) == 0 : object.metadata.?labels[?'kubernetes.io/service-name'].orValue('derived-').startsWith('derived-') || !object.metadata.?labels[?'multicluster.kubernetes.io/source-cluster'].hasValue()))"
+    - expression: "object == null || (request.resource.resource == 'services' ? object.metadata.name.startsWith('derived-') && size(object.spec.?externalIPs.orValue([])) == 0 : object.metadata.?labels[?'multicluster.kubernetes.io/source-cluster'].hasValue() ? object.metadata.name.startsWith('derived-') && object.metadata.?labels[?'kubernetes.io/service-name'].orValue('derived-').startsWith('derived-') : object.metadata.name.startsWith('derived-') || object.metadata.name.startsWith(object.metadata.?labels[?'kubernetes.io/service-name'].orValue('derived-') + '.isthmus-failover-'))"
       message: >-
         the agent may write only the Services and EndpointSlices that it derives from
         imports
@@ -3742,6 +3748,12 @@ ClusterRole isthmus-agent with managed gateways:
     - update
     - delete
   - apiGroups:
+    - discovery.k8s.io
+    resources:
+    - endpointslices/restricted
+    verbs:
+    - create
+  - apiGroups:
     - ""
     resourceNames:
     - istio
@@ -4114,7 +4126,7 @@ ValidatingAdmissionPolicy isthmus-agent with managed gateways:
         resources:
         - poddisruptionbudgets
     validations:
-    - expression: "(request.resource.resource in ['services', 'endpointslices'] && (oldObject == null || oldObject.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'isthmus-agent') && (object == null || object.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'isthmus-agent') && (object == null || (object.metadata.name.startsWith('derived-') && (request.resource.resource == 'services' ? size(object.spec.?externalIPs.orValue([])) == 0 : object.metadata.?labels[?'kubernetes.io/service-name'].orValue('derived-').startsWith('derived-') || !object.metadata.?labels[?'multicluster.kubernetes.io/source-cluster'].hasValue())))) || (request.resource.resource != 'endpointslices' && (oldObject == null || (oldObject.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'isthmus-gateway-controller' && dyn(oldObject).metadata.?ownerReferences.orValue([]).exists(it, it.kind == 'Gateway'))) && (object == null || (object.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'isthmus-gateway-controller' && dyn(object).metadata.?ownerReferences.orValue([]).exists(it, it.kind == 'Gateway'))) && !(request.namespace in [\"isthmus-system\",\"isthmus-hub\",\"isthmus-cni\"]) && (size(variables.namespaces) == 0 || request.namespace in variables.namespaces) && (object == null || request.resource.resource != 'services' || (size(dyn(object).spec.?externalIPs.orValue([])) == 0 && dyn(object).spec.type != 'ExternalName' && dyn(object).spec.?selector[?'gateway.isthmus.dev/managed'].hasValue())))"
+    - expression: "(request.resource.resource in ['services', 'endpointslices'] && (oldObject == null || oldObject.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'isthmus-agent') && (object == null || object.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'isthmus-agent') && (object == null || (request.resource.resource == 'services' ? object.metadata.name.startsWith('derived-') && size(object.spec.?externalIPs.orValue([])) == 0 : object.metadata.?labels[?'multicluster.kubernetes.io/source-cluster'].hasValue() ? object.metadata.name.startsWith('derived-') && object.metadata.?labels[?'kubernetes.io/service-name'].orValue('derived-').startsWith('derived-') : object.metadata.name.startsWith('derived-') || object.metadata.name.startsWith(object.metadata.?labels[?'kubernetes.io/service-name'].orValue('derived-') + '.isthmus-failover-')))) || (request.resource.resource != 'endpointslices' && (oldObject == null || (oldObject.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'isthmus-gateway-controller' && dyn(oldObject).metadata.?ownerReferences.orValue([]).exists(it, it.kind == 'Gateway'))) && (object == null || (object.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'isthmus-gateway-controller' && dyn(object).metadata.?ownerReferences.orValue([]).exists(it, it.kind == 'Gateway'))) && !(request.namespace in [\"isthmus-system\",\"isthmus-hub\",\"isthmus-cni\"]) && (size(variables.namespaces) == 0 || request.namespace in variables.namespaces) && (object == null || request.resource.resource != 'services' || (size(dyn(object).spec.?externalIPs.orValue([])) == 0 && dyn(object).spec.type != 'ExternalName' && dyn(object).spec.?selector[?'gateway.isthmus.dev/managed'].hasValue())))"
       message: "the agent may write only the objects of imports, and unprivileged objects of Gateways: it does not belong to a Gateway of an allowed namespace"
       reason: Forbidden
     - expression: >-

@@ -21,6 +21,8 @@ const FAILOVER_POLICY: &str = "isthmus-agent-failover";
 const SERVICE_OF_SLICE: &str = "object.metadata.?labels[?'kubernetes.io/service-name'].orValue('derived-')";
 /// The label of the slices of a derived Service. The agent's slices without it are subject to [`failover_policy`].
 const SOURCE_CLUSTER: &str = "multicluster.kubernetes.io/source-cluster";
+/// What follows the name of a global Service in the names of its failover slices.
+const FAILOVER_INFIX: &str = ".isthmus-failover-";
 
 pub(super) fn validator(scope: &Scope) -> Result<Object> {
     let resource = |kind: Kind| {
@@ -43,10 +45,14 @@ pub(super) fn agent_policy(image: &str, settings: &MemberSettings) -> Result<Vec
             "{object} == null || {object}.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'isthmus-agent'"
         )
     };
+    // A failover slice has the name of its Service, or that of the derived Service if an agent of 0.6.0 writes it.
+    let has_derived_name = "object.metadata.name.startsWith('derived-')";
     let is_derived = format!(
-        "object == null || (object.metadata.name.startsWith('derived-') && (request.resource.resource == 'services' \
-         ? size(object.spec.?externalIPs.orValue([])) == 0 \
-         : {SERVICE_OF_SLICE}.startsWith('derived-') || !object.metadata.?labels[?'{SOURCE_CLUSTER}'].hasValue()))"
+        "object == null || (request.resource.resource == 'services' \
+         ? {has_derived_name} && size(object.spec.?externalIPs.orValue([])) == 0 \
+         : object.metadata.?labels[?'{SOURCE_CLUSTER}'].hasValue() \
+         ? {has_derived_name} && {SERVICE_OF_SLICE}.startsWith('derived-') \
+         : {has_derived_name} || object.metadata.name.startsWith({SERVICE_OF_SLICE} + '{FAILOVER_INFIX}'))"
     );
     let validation = |expression: &str| {
         let message = "the agent may write only the Services and EndpointSlices that it derives from imports";

@@ -86,6 +86,8 @@ fn cluster_rules() -> Vec<PolicyRule> {
         // … and the derived Services of imports with their endpoints.
         rule("", &["services"], &[READ, WRITE].concat()),
         rule("discovery.k8s.io", &["endpointslices"], &[READ, WRITE].concat()),
+        // OpenShift requires this of whoever lists the address of a pod in a slice. Other platforms ignore it.
+        rule("discovery.k8s.io", &["endpointslices/restricted"], &["create"]),
         // Istio's MeshConfig, and the roots that the agent hands to the pods of a namespace. No other ConfigMap.
         // Server-side apply names the object that it creates, so `create` can be confined too.
         named("", &["configmaps"], &["istio"], READ),

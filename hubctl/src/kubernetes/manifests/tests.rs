@@ -151,6 +151,16 @@ fn the_agent_reads_secrets_only_where_the_hub_has_none() {
 }
 
 #[test]
+fn the_agent_may_list_the_addresses_of_pods_in_slices_on_openshift() {
+    let objects = member();
+    let role = objects.iter().find(|object| object.title() == "ClusterRole isthmus-agent").unwrap();
+    let expected = serde_json::json!({
+        "apiGroups": ["discovery.k8s.io"], "resources": ["endpointslices/restricted"], "verbs": ["create"],
+    });
+    assert!(role.content["rules"].as_array().unwrap().contains(&expected));
+}
+
+#[test]
 fn only_the_option_lets_the_agent_deploy_gateways() {
     for managed_gateways in [false, true] {
         let objects = member_with(MemberSettings { managed_gateways, ..Default::default() }, false);

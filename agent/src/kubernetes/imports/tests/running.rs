@@ -13,6 +13,7 @@ use crate::imports::tests::{Signer, policy};
 struct Running {
     server: ApiServer,
     snapshots: watch::Sender<Option<Arc<Snapshot>>>,
+    objects: watch::Sender<Arc<Objects>>,
     facts: watch::Sender<Arc<RemoteFacts>>,
     may_write: watch::Sender<bool>,
     addresses: watch::Receiver<Arc<ClustersetAddresses>>,
@@ -23,6 +24,7 @@ struct Running {
 impl Running {
     fn start(server: ApiServer) -> Self {
         let (snapshots, snapshots_rx) = watch::channel(None);
+        let (objects, objects_rx) = watch::channel(Arc::default());
         let (facts, facts_rx) = watch::channel(Arc::default());
         let directory = tempfile::tempdir().expect("a directory");
         let own = SignedExports::load(&directory.path().join("exports.json"), cluster("east")).expect("empty");
@@ -33,12 +35,13 @@ impl Running {
         let sources = ImportSources {
             cluster: cluster("east"),
             snapshots: snapshots_rx,
+            objects: objects_rx,
             facts: facts_rx,
             signed_exports,
             may_write: may_write_rx,
         };
         telemetry::spawn(run(server.client(), sources, addresses_tx, stop.clone()));
-        Self { server, snapshots, facts, may_write, addresses, _stop: stop.drop_guard(), _signed_exports }
+        Self { server, snapshots, objects, facts, may_write, addresses, _stop: stop.drop_guard(), _signed_exports }
     }
 
     /// West exports `default/reviews`, and policy lets unmeshed clients use it; or it exports nothing.
@@ -145,6 +148,11 @@ async fn a_change_of_any_single_input_is_written_without_a_new_list() {
     tampered["ports"][0]["port"] = 1.into();
     running.server.put("endpointslices", tampered);
     until("the repair", &|state| slice(state)["ports"][0]["port"] == 20_001).await;
+
+    let mut inventory = config::SharedInventory::default();
+    inventory.pods.insert("isthmus-system/gateway-1".into(), scheduled("10.0.0.2", "eu/eu-2"));
+    running.objects.send_replace(Arc::new(Objects { inventory: Some(Arc::new(inventory)), ..Objects::default() }));
+    until("the gateway's pod", &|state| slice(state)["endpoints"][0]["zone"] == "eu-2").await;
 
     edit_snapshot(&|it| it.remove(Kind::LocalGateway, "gateway-1"));
     until("the end of the gateway", &|state| slice(state)["endpoints"][0].is_null()).await;

@@ -278,6 +278,25 @@ endpoints: [{addresses: [10.1.0.2]}]
 }
 
 #[test]
+fn the_gateways_in_a_failover_slice_are_no_pods_of_the_service() {
+    let failover = "
+---
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata:
+  name: reviews.isthmus-failover-ipv4-0
+  namespace: shop
+  labels: {kubernetes.io/service-name: reviews}
+  ownerReferences: [{apiVersion: multicluster.x-k8s.io/v1beta1, kind: ServiceImport, name: reviews, uid: 1f3c}]
+addressType: IPv4
+ports: [{name: http, port: 20001}]
+endpoints: [{addresses: [10.1.0.2], nodeName: one, targetRef: {kind: Pod, namespace: isthmus-system, name: gateway-0}}]
+";
+    let local = cluster(&format!("{SERVICE}{failover}"), &[]);
+    assert_eq!((endpoints(&local, "shop/reviews").len(), local.problems.len()), (0, 0));
+}
+
+#[test]
 fn workloads_and_the_endpoints_of_a_node_local_service_know_their_node() {
     let pods = [("v1-a", Pod { node: Some("east-worker".into()), ..pod("one", "v1", true) })];
     for (policy, expected) in [("Local", Some("east-worker")), ("Cluster", None)] {
