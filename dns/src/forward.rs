@@ -12,6 +12,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use dns_exchange::is_server_failure;
 use hickory_proto::op::{Message, OpCode, Query, ResponseCode};
 use parking_lot::Mutex;
 use tokio::sync::{Semaphore, watch};
@@ -22,7 +23,7 @@ use cache::{Cache, CacheLookup, Key};
 use health::Health;
 
 pub use lifetime::CacheConfig;
-pub(crate) use query_options::{Flags, UDP_PAYLOAD};
+pub(crate) use query_options::Flags;
 
 /// Maximum queries in flight to upstreams; further ones get SERVFAIL at once.
 pub const MAX_FORWARDS: usize = 512;
@@ -222,7 +223,7 @@ impl Inner {
 
     async fn ask_one(&self, index: usize, question: &Query, flags: Flags) -> io::Result<Message> {
         let server = self.upstreams[index];
-        let query_timeout = self.health(|health| health[index].timeout());
+        let query_timeout = self.health(|health| health::timeout(health, index));
         let begun = Instant::now();
         let exchanged = exchange::exchange(server, question, flags, query_timeout).await;
         let took = begun.elapsed();
@@ -247,9 +248,4 @@ impl Inner {
     fn health<T>(&self, access: impl FnOnce(&mut Vec<Health>) -> T) -> T {
         access(&mut self.health.lock())
     }
-}
-
-/// Codes that concern the server and not the name: another server may answer.
-fn is_server_failure(code: ResponseCode) -> bool {
-    matches!(code, ResponseCode::ServFail | ResponseCode::Refused | ResponseCode::NotImp | ResponseCode::FormErr)
 }

@@ -102,6 +102,8 @@ impl Shim {
         };
 
         match answer {
+            // An upstream's FORMERR concerns the shim's query. The client would ask again without its EDNS options.
+            Ok(answer) if answer.metadata.response_code == ResponseCode::FormErr => Reply::code(ResponseCode::ServFail),
             Ok(answer) => from_upstream(answer, question.name()),
             Err(ForwardError::NoUpstream) => Reply { recursion_available: false, ..Reply::code(ResponseCode::Refused) },
             Err(error) => {

@@ -1,26 +1,14 @@
-//! One query to one name server: UDP first, TCP when the response is truncated or may be forged.
+//! One query to one upstream, in random letter case.
 
 use std::io;
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::time::Duration;
 
-use hickory_proto::op::{Edns, Message, MessageType, Query, ResponseCode};
+use dns_exchange::{Exchanged, UDP_PAYLOAD};
+use hickory_proto::op::{Edns, Message, Query};
 use hickory_proto::rr::Name;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::{TcpStream, UdpSocket};
-use tokio::time::timeout;
 
-use super::query_options::{Flags, UDP_PAYLOAD};
-
-/// Maximum datagrams that do not match the query; more of them suggest a spoofing attempt.
-const MAX_MISMATCHES: usize = 16;
-
-/// A response, and whether it needed TCP.
-#[derive(Debug)]
-pub(crate) struct UpstreamAnswer {
-    pub(crate) answer: Message,
-    pub(crate) over_tcp: bool,
-}
+use super::query_options::Flags;
 
 /// Sends a query and waits for its response. `query_timeout` applies to each transport.
 pub(crate) async fn exchange(
@@ -28,26 +16,15 @@ pub(crate) async fn exchange(
     question: &Query,
     flags: Flags,
     query_timeout: Duration,
-) -> io::Result<UpstreamAnswer> {
+) -> io::Result<Exchanged> {
     let mut randomized = question.clone();
     randomized.set_name(with_random_case(question.name(), &rand::random::<[u8; 32]>()));
-    let mut message = request(randomized, flags, true);
-    let mut answer = with_timeout(query_timeout, over_udp(server, &message)).await?;
-    // Servers without EDNS return FORMERR (RFC 6891, section 7).
-    let no_edns = matches!(answer.as_ref().map(|it| it.metadata.response_code), Some(ResponseCode::FormErr));
-    if no_edns && answer.as_ref().is_some_and(|answer| answer.edns.is_none()) && !flags.dnssec_ok {
-        message = request(message.queries[0].clone(), flags, false);
-        answer = with_timeout(query_timeout, over_udp(server, &message)).await?;
-    }
-    let over_tcp = answer.as_ref().is_none_or(|answer| answer.metadata.truncation);
-    let answer = match answer {
-        Some(answer) if !over_tcp => answer,
-        _ => with_timeout(query_timeout, self::over_tcp(server, &message)).await?,
-    };
-    Ok(UpstreamAnswer { answer: restore_case(answer, question.name()), over_tcp })
+
+    let exchanged = dns_exchange::exchange(server, request(randomized, flags), query_timeout).await?;
+    Ok(Exchanged { answer: restore_case(exchanged.answer, question.name()), ..exchanged })
 }
 
-fn request(question: Query, flags: Flags, edns: bool) -> Message {
+fn request(question: Query, flags: Flags) -> Message {
     // The id is random.
     let mut message = Message::query();
     message.metadata.recursion_desired = flags.recursion_desired;
@@ -55,11 +32,10 @@ fn request(question: Query, flags: Flags, edns: bool) -> Message {
     // Servers report validation only when asked (RFC 6840, section 5.7), and the response is cached for all clients.
     message.metadata.authentic_data = true;
     message.add_query(question);
-    if edns {
-        let mut edns = Edns::new();
-        edns.set_max_payload(UDP_PAYLOAD).set_version(0).set_dnssec_ok(flags.dnssec_ok);
-        message.set_edns(edns);
-    }
+
+    let mut edns = Edns::new();
+    edns.set_max_payload(UDP_PAYLOAD).set_version(0).set_dnssec_ok(flags.dnssec_ok);
+    message.set_edns(edns);
     message
 }
 
@@ -98,69 +74,6 @@ fn restore_case(mut answer: Message, name: &Name) -> Message {
     answer
 }
 
-async fn with_timeout<T>(query_timeout: Duration, exchange: impl Future<Output = io::Result<T>>) -> io::Result<T> {
-    timeout(query_timeout, exchange).await.unwrap_or_else(|_| Err(io::Error::from(io::ErrorKind::TimedOut)))
-}
-
-/// Uses a new socket for every query: an off-path attacker has to guess its random port, the random id and the random case.
-/// `None`: the caller should retry over TCP, which is harder to spoof.
-async fn over_udp(server: SocketAddr, query: &Message) -> io::Result<Option<Message>> {
-    let any: SocketAddr = match server {
-        SocketAddr::V4(_) => (Ipv4Addr::UNSPECIFIED, 0).into(),
-        SocketAddr::V6(_) => (Ipv6Addr::UNSPECIFIED, 0).into(),
-    };
-    let socket = UdpSocket::bind(any).await?;
-    socket.connect(server).await?;
-    socket.send(&query.to_vec().map_err(io::Error::other)?).await?;
-    let mut buffer = vec![0; usize::from(UDP_PAYLOAD).max(4096)];
-    for _ in 0..MAX_MISMATCHES {
-        let length = socket.recv(&mut buffer).await?;
-        let Ok(answer) = Message::from_vec(&buffer[..length]) else { continue };
-        match match_response(&answer, query) {
-            ResponseMatch::Exact => return Ok(Some(answer)),
-            // A server that does not preserve the case, or a forged response.
-            ResponseMatch::OtherCase => return Ok(None),
-            // A stray or forged datagram; the response may still arrive.
-            ResponseMatch::None => {}
-        }
-    }
-    Ok(None)
-}
-
-async fn over_tcp(server: SocketAddr, query: &Message) -> io::Result<Message> {
-    let mut stream = TcpStream::connect(server).await?;
-    let bytes = query.to_vec().map_err(io::Error::other)?;
-    let mut framed = u16::try_from(bytes.len()).map_err(io::Error::other)?.to_be_bytes().to_vec();
-    framed.extend_from_slice(&bytes);
-    stream.write_all(&framed).await?;
-    let mut buffer = vec![0; usize::from(stream.read_u16().await?)];
-    stream.read_exact(&mut buffer).await?;
-    let answer = Message::from_vec(&buffer).map_err(io::Error::other)?;
-    match match_response(&answer, query) {
-        ResponseMatch::None => Err(io::Error::from(io::ErrorKind::InvalidData)),
-        _ => Ok(answer),
-    }
-}
-
-#[derive(Debug, PartialEq)]
-enum ResponseMatch {
-    Exact,
-    OtherCase,
-    None,
-}
-
-fn match_response(answer: &Message, query: &Message) -> ResponseMatch {
-    let same = answer.metadata.id == query.metadata.id
-        && answer.metadata.message_type == MessageType::Response
-        && answer.queries == query.queries;
-    let exact = answer.queries.iter().zip(&query.queries).all(|(own, sent)| own.name().eq_case(sent.name()));
-    match (same, exact) {
-        (true, true) => ResponseMatch::Exact,
-        (true, false) => ResponseMatch::OtherCase,
-        (false, _) => ResponseMatch::None,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use std::str::FromStr as _;
@@ -176,14 +89,8 @@ mod tests {
         assert_eq!(random, name);
         assert!(!random.eq_case(&name), "{random}");
         assert!(with_random_case(&name, &[0; 32]).eq_case(&name.to_lowercase()));
-        let query = request(Query::query(random.clone(), RecordType::A), Flags::default(), true);
-        let mut answer = Message::response(query.metadata.id, query.metadata.op_code);
-        answer.add_queries(query.queries.iter().cloned());
-        assert_eq!(match_response(&answer, &query), ResponseMatch::Exact);
-        answer.queries[0].set_name(name.to_lowercase());
-        assert_eq!(match_response(&answer, &query), ResponseMatch::OtherCase);
-        assert!(restore_case(answer.clone(), &name).queries[0].name().eq_case(&name));
-        answer.metadata.id = answer.metadata.id.wrapping_add(1);
-        assert_eq!(match_response(&answer, &query), ResponseMatch::None);
+
+        let query = request(Query::query(random, RecordType::A), Flags::default());
+        assert!(restore_case(query, &name).queries[0].name().eq_case(&name));
     }
 }

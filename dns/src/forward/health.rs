@@ -41,8 +41,8 @@ impl Health {
         self.backoff_until.is_none_or(|until| now >= until)
     }
 
-    /// The timeout of the next query: four times the smoothed RTT, within bounds.
-    pub(super) fn timeout(&self) -> Duration {
+    /// The time after which a query is probably lost: four times the smoothed RTT, within bounds.
+    fn timeout(&self) -> Duration {
         self.smoothed_rtt.map_or(TIMEOUT_MAX, |usual| (usual * 4).clamp(TIMEOUT_MIN, TIMEOUT_MAX))
     }
 }
@@ -52,6 +52,12 @@ pub(super) fn order(servers: &[Health], now: Instant) -> Vec<usize> {
     let mut order: Vec<usize> = (0..servers.len()).collect();
     order.sort_by_key(|index| !servers[*index].is_available(now));
     order
+}
+
+/// The timeout of the next query to a server. Only a single server gets a short one, after which it is asked again. A
+/// second server may have other answers, so it must not overtake a first one that is slow for an uncached name.
+pub(super) fn timeout(servers: &[Health], index: usize) -> Duration {
+    if servers.len() == 1 { servers[index].timeout() } else { TIMEOUT_MAX }
 }
 
 #[cfg(test)]
@@ -78,6 +84,15 @@ mod tests {
         servers[0].handle_answer(Duration::from_millis(10));
         servers[0].handle_failure(start);
         assert_eq!(order(&servers, start), [0, 1]);
+    }
+
+    #[test]
+    fn a_server_that_is_usually_fast_keeps_its_time_if_another_would_answer_instead() {
+        let mut fast = Health::default();
+        fast.handle_answer(Duration::from_millis(1));
+
+        assert_eq!(timeout(&[fast], 0), TIMEOUT_MIN);
+        assert_eq!(timeout(&[fast, fast], 0), TIMEOUT_MAX);
     }
 
     #[test]

@@ -2,10 +2,10 @@
 
 use std::time::Instant;
 
+use dns_exchange::UDP_PAYLOAD;
 use hickory_proto::op::{Edns, Message, MessageType, OpCode, ResponseCode};
 use mesh::request::{FRESH_ONLY_OPTION, WITHOUT_ENTRIES_OPTION};
 
-use crate::forward::UDP_PAYLOAD;
 use crate::reply::Reply;
 use crate::shim::{ClientQuery, Resolution, Shim};
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use crate::support::*;
 use dns::CacheConfig;
-use hickory_proto::op::{Message, Query, ResponseCode};
+use hickory_proto::op::{Edns, Message, Query, ResponseCode};
 use hickory_proto::rr::rdata::a::A;
 use hickory_proto::rr::{RData, RecordType};
 use tokio::sync::Semaphore;
@@ -113,18 +113,29 @@ async fn an_answer_in_another_case_is_retried_over_tcp() {
 
 #[tokio::test]
 async fn a_server_without_edns_is_queried_without_it() {
-    let server = upstream(|query, _| match query.edns {
-        Some(_) => {
-            let mut refused = response(query, ResponseCode::FormErr, Vec::new());
-            refused.edns = None;
-            Some(refused)
-        }
-        None => Some(one(query, 1)),
-    })
-    .await;
+    let rejections: [fn(&Message) -> Message; 3] = [
+        |query| response(query, ResponseCode::FormErr, Vec::new()),
+        |query| response(query, ResponseCode::FormErr, Vec::new()).set_edns(Edns::new()).clone(),
+        |query| Message::error_msg(query.metadata.id, query.metadata.op_code, ResponseCode::FormErr),
+    ];
+
+    for reject in rejections {
+        let server = upstream(move |query, _| Some(if query.edns.is_some() { reject(query) } else { one(query, 1) }));
+        let shim = start(view(1, []), vec![server.await]).await;
+        let (answer, _) = over_udp(shim.address, &question("www.example.", RecordType::A)).await;
+        assert_eq!(addresses(&answer), ["192.0.2.1"]);
+    }
+}
+
+#[tokio::test]
+async fn a_client_is_not_blamed_for_a_query_that_the_upstream_cannot_read() {
+    let server = upstream(|query, _| Some(response(query, ResponseCode::FormErr, Vec::new()))).await;
     let shim = start(view(1, []), vec![server]).await;
-    let (answer, _) = over_udp(shim.address, &question("www.example.", RecordType::A)).await;
-    assert_eq!(addresses(&answer), ["192.0.2.1"]);
+
+    for source in ["the upstream", "the cache"] {
+        let (answer, _) = over_udp(shim.address, &question("www.example.", RecordType::A)).await;
+        assert_eq!(answer.metadata.response_code, ResponseCode::ServFail, "from {source}");
+    }
 }
 
 #[tokio::test]

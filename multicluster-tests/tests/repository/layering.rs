@@ -155,6 +155,7 @@ fn libraries_point_down_only() {
         ("isthmus-identity", &["isthmus-mesh", "isthmus-pem-blocks", "isthmus-text-file"]),
         ("isthmus-apiserver", &[]),
         ("isthmus-backoff", &[]),
+        ("isthmus-dns-exchange", &[]),
         ("isthmus-hint", &[]),
         ("isthmus-http-proxy", &[]),
         ("isthmus-http1-client", &[]),
