@@ -1,8 +1,12 @@
 //! Exponential backoff with jitter, so that the clients of a restarted server do not come back all at once.
 
+mod retry_after;
+
 use std::time::Duration;
 
 use rand::RngExt;
+
+pub use retry_after::retry_after;
 
 /// Delays between attempts. Each is drawn from the upper half of an interval that doubles up to a maximum.
 #[derive(Debug, Clone)]

@@ -1,7 +1,9 @@
 //! Gets a small public document over HTTPS: a trust bundle for the agent, or an issuer's keys for the hub.
 
+mod freshness;
+
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use bytes::Bytes;
@@ -17,8 +19,34 @@ use tokio_rustls::rustls::pki_types::ServerName;
 const TIMEOUT: Duration = Duration::from_secs(10);
 const MAX_REDIRECTS: usize = 3;
 
+/// A document that was fetched.
+#[derive(Debug)]
+pub struct Document {
+    /// The body of the response.
+    pub text: String,
+    /// How long the server lets clients use the document without asking again; zero if it does not say.
+    pub fresh_for: Duration,
+}
+
+/// The cause of an error of [`get`], if the server answered with a status other than 200.
+#[derive(Debug, thiserror::Error)]
+#[error("the endpoint returned {status}")]
+pub struct ErrorResponse {
+    /// The status of the response.
+    pub status: StatusCode,
+    /// The delay in the header `Retry-After`.
+    pub retry_after: Option<Duration>,
+}
+
+impl ErrorResponse {
+    /// Whether the server asks for fewer requests.
+    pub fn is_throttling(&self) -> bool {
+        self.status == StatusCode::TOO_MANY_REQUESTS || self.retry_after.is_some()
+    }
+}
+
 /// Fetches the text at an HTTPS URL, following a few redirects. `tls` authenticates every server on the way.
-pub async fn get(url: &str, tls: Arc<ClientConfig>, max_bytes: usize) -> Result<String> {
+pub async fn get(url: &str, tls: Arc<ClientConfig>, max_bytes: usize) -> Result<Document> {
     let url: Uri = url.parse()?;
     ensure!(url.scheme_str() == Some("https"), "the URL is not https");
 
@@ -26,16 +54,25 @@ pub async fn get(url: &str, tls: Arc<ClientConfig>, max_bytes: usize) -> Result<
     fetched.unwrap_or_else(|_| bail!("no response within {TIMEOUT:?}"))
 }
 
-async fn follow_redirects(mut url: Uri, tls: Arc<ClientConfig>, max_bytes: usize) -> Result<String> {
+async fn follow_redirects(mut url: Uri, tls: Arc<ClientConfig>, max_bytes: usize) -> Result<Document> {
     for _ in 0..=MAX_REDIRECTS {
         let response = Box::pin(request(&url, Arc::clone(&tls), max_bytes)).await?;
         match response.headers().get(LOCATION).filter(|_| response.status().is_redirection()) {
             Some(location) => url = redirected(&url, str::from_utf8(location.as_bytes())?)?,
-            None if response.status() == StatusCode::OK => return Ok(String::from_utf8(response.into_body().into())?),
-            None => bail!("the endpoint returned {}", response.status()),
+            None => return document(response),
         }
     }
     bail!("the endpoint redirected more than {MAX_REDIRECTS} times")
+}
+
+fn document(response: Response<Bytes>) -> Result<Document> {
+    let (head, body) = response.into_parts();
+    if head.status != StatusCode::OK {
+        let retry_after = backoff::retry_after(&head.headers, SystemTime::now());
+        bail!(ErrorResponse { status: head.status, retry_after });
+    }
+
+    Ok(Document { text: String::from_utf8(body.into())?, fresh_for: freshness::fresh_for(&head.headers) })
 }
 
 fn redirected(from: &Uri, location: &str) -> Result<Uri> {

@@ -8,6 +8,6 @@ mod key_set;
 mod signature;
 mod token;
 
-pub use discovery::{discovery_url, keys_url};
+pub use discovery::{Discovered, discover, discovery_url, keys_url};
 pub use key_set::KeySet;
 pub use token::{Token, TokenError};

@@ -3,12 +3,15 @@
 //! Keys are fetched on a timer, and only from the configured issuers. No request causes a fetch or waits for one, because
 //! anybody can send requests.
 
+mod schedule;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, anyhow, ensure};
+use anyhow::{Context as _, Result, ensure};
 use api::hub as pb;
+use https_document::ErrorResponse;
 use hub_state::{NameState, State};
 use identity::{bundle_endpoint, files};
 use jwt::KeySet;
@@ -20,9 +23,8 @@ use tokio::task::JoinSet;
 use tokio_rustls::rustls::ClientConfig;
 
 use crate::node::Node;
+use schedule::{INTERVAL_MIN, Outcome, Schedule};
 
-/// How often the keys of a cluster that has yet to join are fetched. An agent retries at least as often.
-const REFRESH_INTERVAL: Duration = Duration::from_secs(15);
 const DOCUMENT_MAX: usize = 256 * 1024;
 
 /// The clusters that this node admits without a secret.
@@ -39,8 +41,16 @@ pub(super) struct Entry {
 struct Keys {
     /// The last valid key set. A failed fetch does not remove it.
     set: Option<Arc<KeySet>>,
-    /// Why the last attempt to get the keys failed.
+    /// Why the last attempt to get the keys failed, or why the issuer's tokens will not match the entry.
     error: Option<String>,
+}
+
+/// The keys that an issuer publishes.
+struct Published {
+    set: KeySet,
+    fresh_for: Duration,
+    /// The issuer's own spelling of its name.
+    issuer: String,
 }
 
 impl JoinEntries {
@@ -48,7 +58,10 @@ impl JoinEntries {
         let entry = |listed: &ListedCluster| {
             let entry = Entry { listed: listed.clone(), keys: watch::Sender::default() };
             if let IssuerKeys::Inline(document) = &listed.keys {
-                entry.update(public_keys(document));
+                match public_keys(document) {
+                    Ok(set) => entry.update(Some(set), None),
+                    Err(error) => entry.update(None, Some(format!("{error:#}"))),
+                }
             }
             (listed.cluster.clone(), Arc::new(entry))
         };
@@ -80,7 +93,7 @@ impl JoinEntries {
 
             match tls {
                 Ok(tls) => drop(tasks.spawn(Arc::clone(entry).refresh_keys(node.clone(), tls))),
-                Err(why) => entry.update(Err(anyhow!(why))),
+                Err(why) => entry.update(None, Some(why)),
             }
         }
 
@@ -113,6 +126,7 @@ impl Entry {
     }
 
     async fn refresh_keys(self: Arc<Self>, node: Node, tls: Arc<ClientConfig>) {
+        let mut schedule = Schedule::new();
         loop {
             let is_wanted = match node.replica().read(|state| state.name_state(&self.listed.cluster)) {
                 NameState::Free => true,
@@ -120,35 +134,66 @@ impl Entry {
                 NameState::Member => self.keys().is_none(),
                 NameState::Removed => false,
             };
-            if is_wanted {
-                self.update(Box::pin(fetch(&self.listed.issuer, &tls)).await);
-            }
 
-            tokio::time::sleep(REFRESH_INTERVAL).await;
+            let pause = if is_wanted {
+                let outcome = self.record(Box::pin(fetch(&self.listed.issuer, &tls)).await);
+                schedule.pause_after(outcome, &mut rand::rng())
+            } else {
+                INTERVAL_MIN
+            };
+            tokio::time::sleep(pause).await;
         }
     }
 
-    fn update(&self, result: Result<KeySet>) {
-        self.keys.send_modify(|keys| match result {
-            Ok(set) => *keys = Keys { set: Some(Arc::new(set)), error: None },
-            Err(error) => {
-                let error = format!("{error:#}");
-                if keys.error.as_ref() != Some(&error) {
-                    tracing::warn!(cluster = %self.listed.cluster, error, "cannot get the keys of a listed cluster");
-                }
-                keys.error = Some(error);
+    fn record(&self, fetched: Result<Published>) -> Outcome {
+        match fetched {
+            Ok(Published { set, fresh_for, issuer }) => {
+                self.update(Some(set), misspelling(&self.listed.issuer, &issuer));
+                Outcome::Fetched { fresh_for }
             }
+            Err(error) => match error.downcast_ref::<ErrorResponse>().filter(|it| it.is_throttling()) {
+                Some(response) => {
+                    self.update(None, Some(format!("{error:#}; hint: wait, because the hub now asks less often")));
+                    Outcome::Throttled { retry_after: response.retry_after }
+                }
+                None => {
+                    self.update(None, Some(format!("{error:#}")));
+                    Outcome::Failed
+                }
+            },
+        }
+    }
+
+    /// Replaces the error, and the keys if there are new ones.
+    fn update(&self, set: Option<KeySet>, error: Option<String>) {
+        self.keys.send_modify(|keys| {
+            if let Some(error) = error.as_ref().filter(|_| keys.error != error) {
+                tracing::warn!(cluster = %self.listed.cluster, error, "a listed cluster may be unable to join");
+            }
+            *keys = Keys { set: set.map(Arc::new).or(keys.set.take()), error };
         });
     }
 }
 
-async fn fetch(issuer: &str, tls: &Arc<ClientConfig>) -> Result<KeySet> {
+async fn fetch(issuer: &str, tls: &Arc<ClientConfig>) -> Result<Published> {
     let get = async |url: String| https_document::get(&url, Arc::clone(tls), DOCUMENT_MAX).await.context(url);
 
     let configuration = get(jwt::discovery_url(issuer)).await?;
-    let url = jwt::keys_url(configuration.as_bytes(), issuer).map_err(anyhow::Error::msg)?;
+    let discovered = jwt::discover(configuration.text.as_bytes(), issuer).map_err(anyhow::Error::msg)?;
 
-    public_keys(&get(url).await?)
+    let keys = get(discovered.keys_url).await?;
+    Ok(Published { set: public_keys(&keys.text)?, fresh_for: keys.fresh_for, issuer: discovered.issuer })
+}
+
+/// The error for an entry whose issuer differs from the `own` spelling in a trailing slash, which AKS's issuers have.
+/// The keys are used anyway, because a configuration that was written by hand may differ from the tokens too.
+fn misspelling(listed: &str, own: &str) -> Option<String> {
+    (listed != own).then(|| {
+        format!(
+            "`issuer` is {listed:?}, but the issuer calls itself {own:?}, and a token must match exactly; hint: set \
+             `issuer` to {own:?}"
+        )
+    })
 }
 
 fn public_keys(document: &str) -> Result<KeySet> {

@@ -37,7 +37,7 @@ pub(super) enum Rejection {
     NoKeys,
     #[error(
         "none of the issuer's keys has signed the token\nhint: if the entry has `keys`, compare them with `kubectl get --raw \
-         /openid/v1/jwks`; otherwise the hub learns new keys within 15 s"
+         /openid/v1/jwks`; otherwise the hub learns new keys within 15 minutes"
     )]
     Signature,
 }

@@ -56,6 +56,11 @@ struct Issuer {
 
 impl Issuer {
     async fn start(signer: &Signer) -> Self {
+        Self::answering(signer, "200 OK").await
+    }
+
+    /// An issuer whose responses begin with this status and these headers.
+    async fn answering(signer: &Signer, head: &'static str) -> Self {
         let certified = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
         let tls = ServerConfig::builder_with_provider(default_provider().into()).with_safe_default_protocol_versions();
         let key = certified.signing_key.serialize_der().try_into().unwrap();
@@ -79,7 +84,7 @@ impl Issuer {
                 let _ = stream.read_buf(&mut request).await;
                 let is_for_keys = request.starts_with(b"GET /keys ");
                 let body = if is_for_keys { served.lock().clone() } else { configuration.clone() };
-                let response = format!("HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n{body}", body.len());
+                let response = format!("HTTP/1.1 {head}\r\ncontent-length: {}\r\n\r\n{body}", body.len());
                 let _ = stream.write_all(response.as_bytes()).await;
                 let _ = stream.shutdown().await;
             }
@@ -264,4 +269,37 @@ async fn an_issuer_that_stalls_or_is_not_trusted_delays_no_other() {
         (entries[0].keys_error.contains("no response") && entries[1].keys_error.contains("certificate")).then_some(())
     })
     .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn an_issuer_that_asks_for_fewer_requests_gets_them() {
+    let signer = Signer::new("first");
+    let cached = Issuer::answering(&signer, "200 OK\r\ncache-control: max-age=604800").await;
+    let throttling = Issuer::answering(&signer, "429 Too Many Requests").await;
+    let unavailable = Issuer::answering(&signer, "503 Service Unavailable\r\nretry-after: 600").await;
+    let plain = Issuer::start(&signer).await;
+    let entries = [cached.entry("a"), throttling.entry("b"), unavailable.entry("c"), plain.entry("d")];
+    let hub = Hub::with_joins(Setup { nodes: 1, ..Setup::default() }, &entries).await;
+
+    let requests = |issuer: &Issuer| issuer.requests.load(Ordering::Relaxed);
+    eventually("the second fetch from an issuer without wishes", async || (requests(&plain) >= 4).then_some(())).await;
+    assert_eq!([&cached, &throttling, &unavailable].map(requests), [2, 1, 1]);
+
+    let error = &hub.client.list_join_entries().await.unwrap().entries[1].keys_error;
+    assert!(error.contains("429") && error.contains("hint: wait"), "{error}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn an_issuer_that_differs_in_a_trailing_slash_is_reported() {
+    let signer = Signer::new("first");
+    let mut issuer = Issuer::start(&signer).await;
+    let hint = format!("hint: set `issuer` to {:?}", issuer.url);
+    issuer.url.push('/');
+    let hub = hub_of(&issuer).await;
+
+    let error = &hub.client.list_join_entries().await.unwrap().entries[0].keys_error;
+    assert!(error.ends_with(&hint), "{error}");
+
+    // A token that is spelled like the entry is still accepted.
+    join(&hub, &issuer, &signer, "east").await.unwrap();
 }

@@ -159,7 +159,7 @@ fn libraries_point_down_only() {
         ("isthmus-hint", &[]),
         ("isthmus-http-proxy", &[]),
         ("isthmus-http1-client", &[]),
-        ("isthmus-https-document", &["isthmus-http1-client"]),
+        ("isthmus-https-document", &["isthmus-backoff", "isthmus-http1-client"]),
         ("isthmus-jwt", &["isthmus-mesh"]),
         ("isthmus-capture-options", &[]),
         ("isthmus-canonical-labels", &[]),

@@ -12,7 +12,7 @@ use tokio_rustls::rustls::ClientConfig;
 pub(super) async fn fetch(endpoint: BundleEndpoint, of_server: Option<TrustBundle>) -> Result<String, String> {
     let fetched = async {
         let tls = client(&endpoint.profile, of_server).await?;
-        https_document::get(&endpoint.url, tls, MAX_BYTES).await
+        https_document::get(&endpoint.url, tls, MAX_BYTES).await.map(|document| document.text)
     };
     fetched.await.map_err(|error| format!("{}: {error:#}", endpoint.url))
 }

@@ -34,8 +34,12 @@ fn problem(entry: &JoinEntry, rights: Option<&Scope>) -> Option<String> {
             "{name} was removed, so its entry admits nobody; hint: delete the entry, or run `hubctl token create --cluster \
              {name} --reuse-name`"
         )),
+        ("waiting", _) if entry.keys_error.contains("hint:") => {
+            Some(format!("the hub may be unable to verify the cluster's tokens: {}", entry.keys_error))
+        }
         ("waiting", _) if !entry.keys_error.is_empty() => Some(format!(
-            "the hub cannot get the issuer's keys: {}; hint: correct `issuer`, or put `keys` into the entry",
+            "the hub cannot get the issuer's keys: {}; hint: correct `issuer`, let the hub reach it, or put `keys` into \
+             the entry if they do not rotate",
             entry.keys_error
         )),
         (_, Some(rights)) if rights.excess_over(&listed).or_else(|| listed.excess_over(rights)).is_some() => {
@@ -67,6 +71,7 @@ mod tests {
         assert_eq!(problem(&entry("waiting", None, ""), None), None);
         assert_eq!(problem(&entry("member", Some(&narrow), "timed out"), Some(&narrow)), None);
         assert!(problem(&entry("waiting", None, "timed out"), None).unwrap().contains("timed out"));
+        assert!(problem(&entry("waiting", None, "429; hint: wait"), None).unwrap().ends_with("429; hint: wait"));
         assert!(problem(&entry("removed", None, ""), None).unwrap().contains("--reuse-name"));
         assert!(problem(&entry("member", None, ""), Some(&narrow)).unwrap().contains("--may-export '*'"));
         let widened = problem(&entry("member", Some(&narrow), ""), Some(&Scope::unrestricted()));

@@ -18,7 +18,10 @@ pub(super) async fn run(context: &Context) -> Result<u8> {
     output::print(context.output, &table, &document(&listed))?;
 
     for entry in listed.entries.iter().filter(|entry| !entry.keys_error.is_empty()) {
-        note(&format!("warning: the hub cannot get the keys of {}: {}", entry.cluster, entry.keys_error));
+        note(&format!(
+            "warning: the hub may be unable to verify the tokens of {}: {}",
+            entry.cluster, entry.keys_error
+        ));
     }
     if !context.output.is_document() {
         note(&format!(
