@@ -21,7 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::trust::{Export, Group, Pod, Port, UnmeshedPod};
 use mesh::CollectTree as _;
-use mesh::model::{ClusterName, Endpoint, GroupKey, HostPort, PortTransport, ServiceConfig, ServiceName};
+use mesh::model::{ClusterName, Endpoint, GroupKey, HostHop, HostPort, PortTransport, ServiceConfig, ServiceName};
 
 use config::local::Unmeshed;
 use config::resolve::lost::Losses;
@@ -123,10 +123,18 @@ fn requested_export(
         traffic_distribution: service.traffic_distribution.clone().unwrap_or_default(),
         global_positions: BTreeMap::new(),
         sctp_ports: sctp_ports(service),
+        tls_ports: tls_ports(name, service, config),
         target_ports: target_ports(service),
         network: network.cloned().unwrap_or_default(),
         unmeshed_pods: network.map(|_| unmeshed_pods(service)).unwrap_or_default(),
     })
+}
+
+/// The ports at which the gateways originate TLS to an exported host, or fail the call.
+fn tls_ports(name: &ServiceName, service: &LocalService, config: &ServiceConfig) -> Vec<u32> {
+    let hop = |port| HostHop::of(config, name.namespace(), port, &service.endpoints);
+    let encrypted = service.ports.iter().filter(|port| hop(port).is_some_and(|hop| !hop.is_plain_text()));
+    encrypted.map(|port| port.number.into()).collect()
 }
 
 /// Leaves exports as they are signed where a lost object may be why they differ: the gateways keep those services too.

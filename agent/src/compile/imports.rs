@@ -78,6 +78,7 @@ pub(super) fn imports_of<'a>(
                 ports: constituent.ports.clone(),
                 pods: hosts::remote_pods(inputs, cluster, name, export),
                 routes: export.routes.iter().map(Into::into).collect(),
+                tls_ports: export.tls_ports.iter().filter_map(|port| u16::try_from(*port).ok()).collect(),
                 target_ports: export.valid_target_ports(),
                 groups: export.groups.iter().filter_map(|group| Group::try_from(group).ok()).collect(),
             };

@@ -178,6 +178,7 @@ fn service(name: &ServiceName, local: &LocalService, compiled: &Compiled) -> Arc
     let key = GroupKey { service_account: "default".into(), ..GroupKey::default() };
     let import = Import {
         serial: 1,
+        tls_ports: Default::default(),
         ports: local.ports.clone(),
         groups: vec![Group { key: key.into(), meshed: true, healthy: 1, hashed_pods: Vec::new() }],
         pods: Vec::new(),

@@ -139,6 +139,9 @@ pub struct Import {
     pub target_ports: ::prost::alloc::collections::BTreeMap<u32, u32>,
     #[prost(message, repeated, tag = "7")]
     pub routes: ::prost::alloc::vec::Vec<super::super::trust::v1::ExportedRoute>,
+    /// The ports at which that cluster's gateways send an exported host nothing in plain text.
+    #[prost(uint32, repeated, tag = "8")]
+    pub tls_ports: ::prost::alloc::vec::Vec<u32>,
 }
 /// A pod of another cluster, and the addresses at which this cluster's workloads reach it.
 #[derive(Clone, PartialEq, ::prost::Message)]

@@ -161,6 +161,9 @@ pub struct Export {
     /// The exporter does not mean to join another member's service: the hub rejects the export if the name is in use.
     #[prost(bool, tag = "23")]
     pub needs_free_name: bool,
+    /// For an exported host: the ports at which the gateways send it nothing in plain text.
+    #[prost(uint32, repeated, tag = "24")]
+    pub tls_ports: ::prost::alloc::vec::Vec<u32>,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ExportedRoute {

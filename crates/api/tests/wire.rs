@@ -36,6 +36,7 @@ fn service(
     let groups = vec![Group { key: key.into(), meshed: true, healthy: 2, hashed_pods: Vec::new() }];
     let import = Import {
         serial: 3,
+        tls_ports: Default::default(),
         routes: Vec::new(),
         ports: Vec::new(),
         groups,

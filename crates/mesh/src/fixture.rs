@@ -97,6 +97,7 @@ impl Mesh {
             let key = GroupKey { service_account: name.into(), ..GroupKey::default() };
             let import = Import {
                 serial: 1,
+                tls_ports: Default::default(),
                 routes: Vec::new(),
                 ports: service.ports.clone(),
                 groups: vec![Group { key: key.into(), meshed: true, healthy, hashed_pods: Vec::new() }],

@@ -50,7 +50,7 @@ pub use export::{ClusterExport, Conflict, EXPORTED_GROUPS_MAX, EXPORTED_PODS_MAX
 pub use exported_route::{ExportedRoute, HASHED_PODS_MAX, SPLITS_MAX, Split};
 pub use holder_epoch::HolderEpoch;
 pub use host::{CLUSTER_ZONE, CLUSTERSET_ZONE, Host, canonical_host};
-pub use host_hop::HostHop;
+pub use host_hop::{HostHop, UnusableRule};
 pub use hosts::{AddressEntry, ClusterLocalHost, HostEntry, HostPod, HostPort, PlainPorts, Pod, PortTransport};
 pub use labels::{Labels, NODE_LABEL};
 pub use marker::{ACKNOWLEDGEMENT, RELAY_REQUEST, is_marker};

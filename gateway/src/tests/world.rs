@@ -162,6 +162,7 @@ pub(crate) fn east_view(gateways: &[SocketAddr]) -> View {
             cluster("west"),
             Import {
                 serial: 1,
+                tls_ports: Default::default(),
                 routes: Vec::new(),
                 ports: service.ports.clone(),
                 groups,

@@ -184,7 +184,8 @@ fn imports(imports: &[discovery::Import]) -> Result<BTreeMap<ClusterName, Import
         let (groups, pods) = (convert_all(&import.groups)?, convert_all(&import.pods)?);
         let target_ports = target_ports(&import.target_ports);
         let routes = import.routes.iter().map(Into::into).collect();
-        Ok((cluster, Import { serial: import.serial, ports, groups, pods, target_ports, routes }))
+        let tls_ports = import.tls_ports.iter().filter_map(|port| u16::try_from(*port).ok()).collect();
+        Ok((cluster, Import { serial: import.serial, ports, groups, pods, target_ports, routes, tls_ports }))
     };
     imports.iter().map(import).collect()
 }
@@ -204,6 +205,7 @@ impl From<&Service> for discovery::Service {
             ports: import.ports.iter().map(Into::into).collect(),
             groups: import.groups.iter().map(Into::into).collect(),
             routes: import.routes.iter().map(Into::into).collect(),
+            tls_ports: import.tls_ports.iter().map(|port| (*port).into()).collect(),
             pods: import.pods.iter().map(Into::into).collect(),
             target_ports: import.target_ports.iter().map(|(own, port)| ((*own).into(), (*port).into())).collect(),
         };

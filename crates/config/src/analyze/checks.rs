@@ -29,7 +29,7 @@ pub(super) fn run(resolved: &Resolved<'_>, subject: &Subject, gaps: &Gaps) {
                 namesakes::check(resolved, name, found);
             }
             if resolved.services().get(name).is_some_and(|it| it.is_exported) {
-                unmeshed_exports::check(resolved, name, found);
+                unmeshed_exports::check(resolved, name, &config, found);
                 exported_routing::check(resolved, name, &config, found);
             }
         }

@@ -7,6 +7,7 @@ use super::subsets;
 use crate::finding::codes;
 use crate::object::key;
 use crate::resolve::Resolved;
+use crate::resolve::hosts::normal;
 use crate::resolve::routes::{Backend, Route};
 
 pub(super) fn check_route(resolved: &Resolved<'_>, route: &Route<'_>, findings: &mut Findings) {
@@ -23,10 +24,21 @@ pub(super) fn destination_rule(resolved: &Resolved<'_>, manifest: &Manifest, fin
     if host.contains('*') {
         return;
     }
-    if let Err(missing) = resolved.hosts.lookup(host, manifest.namespace()) {
+    if let Err(missing) = resolved.hosts.lookup(host, manifest.namespace())
+        && !is_exported_host(resolved, host, manifest.namespace())
+    {
         let message = format!("host {host:?} not found");
         findings.add_for(manifest, codes::OBJECT_WITHOUT_EFFECT, "spec.host", message, missing.hint());
     }
+}
+
+/// Whether the gateways apply a rule of `namespace` for this name when they connect to an exported host.
+fn is_exported_host(resolved: &Resolved<'_>, host: &str, namespace: &str) -> bool {
+    let is_root = namespace == resolved.mesh_config.root_namespace;
+    resolved.services().iter().any(|(name, service)| {
+        let has_host = service.external_name.as_deref().is_some_and(|it| normal(it) == normal(host));
+        service.is_exported && has_host && (is_root || name.namespace().as_str() == namespace)
+    })
 }
 
 /// Checks one VirtualService.

@@ -1,7 +1,7 @@
 //! Exports of servers without a sidecar: pods that other clusters cannot call, and annotations that have no effect.
 
 use federation_crds::{EXTERNAL_ANNOTATION, Kind, Manifest};
-use mesh::model::ServiceName;
+use mesh::model::{HostHop, ServiceConfig, ServiceName, UnusableRule};
 
 use super::exported_routing::object;
 use super::findings::Findings;
@@ -9,15 +9,27 @@ use crate::LocalService;
 use crate::finding::codes;
 use crate::resolve::store::Store;
 
-pub(super) fn check(store: &Store, name: &ServiceName, found: &mut Findings) {
+pub(super) fn check(store: &Store, name: &ServiceName, config: &ServiceConfig, found: &mut Findings) {
     let Some(service) = store.services_with_endpoints().get(name) else { return };
     if service.names.external_name.is_none() {
         check_external_annotation(store, name, found);
     }
+    check_host_hops(name, service, config, found);
 
     let Some((effect, hint)) = problem(service, store.mesh_config.network.is_some()) else { return };
     let message = format!("other clusters {effect} {name}, because its pods have no sidecar");
     found.add(object("ServiceExport", name), codes::EXPORT_NOT_CALLABLE, "", message, hint);
+}
+
+/// Reports the ports of an exported host whose calls fail, because the gateways cannot apply its rule.
+fn check_host_hops(name: &ServiceName, service: &LocalService, config: &ServiceConfig, found: &mut Findings) {
+    for port in &service.ports {
+        let Some(Err(why)) = HostHop::of(config, name.namespace(), port, &service.endpoints).map(|it| it.policy) else {
+            continue;
+        };
+        let message = format!("other clusters cannot call {name}:{}: {}", port.number, why.message());
+        found.add(object("ServiceExport", name), codes::EXPORT_NOT_CALLABLE, "", message, UnusableRule::HINT);
+    }
 }
 
 /// Reports `isthmus.dev/external: allow` on the export of a Service that is not of type ExternalName, where it has no

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use federation_crds::{Kind, Manifest};
 use imbl::OrdMap;
 use mesh::CollectTree as _;
-use mesh::model::{Host, MeshInfo, Namespace, ObjectRef};
+use mesh::model::{Host, HostPattern, MeshInfo, Namespace, ObjectRef};
 
 use super::addresses::own_workload_key;
 use super::hosts::Hosts;
@@ -229,6 +229,13 @@ impl Lookup<'_> {
                 Host::External(name) => {
                     has_any_service |= name == "*" || (name.starts_with('*') && name.ends_with(".local"));
                     reach.entries = scope.clone();
+
+                    // The gateways originate TLS by the rule for an exported host's name.
+                    let pattern = name.parse::<HostPattern>().ok();
+                    let exported = self.local.exported_hosts.iter();
+                    let covered =
+                        exported.filter(|(_, host)| pattern.as_ref().is_some_and(|it| it.matches(&host.name)));
+                    reach.services.0.extend(scope.only(covered.map(|(service, _)| service.to_string())).0);
                 }
                 Host::Pod { .. } | Host::Address(_) | Host::Invalid(_) | Host::Unresolved(_) => has_any_service = true,
             }

@@ -310,6 +310,9 @@ pub struct Import {
     /// How that cluster divides requests among its groups.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub routes: Vec<ExportedRoute>,
+    /// The ports at which that cluster's gateways send an exported host nothing in plain text.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub tls_ports: BTreeSet<u16>,
 }
 
 /// A pod of a headless service in another cluster.

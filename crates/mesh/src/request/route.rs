@@ -29,6 +29,7 @@ mod matching;
 mod newer_view;
 mod opaque;
 mod opaque_match;
+mod origination;
 mod passthrough;
 mod redirect;
 mod remote;

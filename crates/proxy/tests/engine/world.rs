@@ -186,6 +186,7 @@ impl ViewBuilder {
                 west,
                 Import {
                     serial: 1,
+                    tls_ports: Default::default(),
                     routes: Vec::new(),
                     ports,
                     groups: vec![Group { key: key.into(), meshed: true, healthy: 1, hashed_pods: Vec::new() }],

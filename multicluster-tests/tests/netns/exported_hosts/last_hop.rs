@@ -30,6 +30,22 @@ spec:
     )
 }
 
+/// What a cluster has if its sidecars encrypt their own calls to the host.
+const EGRESS: &str = "
+apiVersion: networking.istio.io/v1
+kind: ServiceEntry
+metadata: {name: by-name}
+spec: {hosts: [orders.db.example.test], resolution: DNS, ports: [{name: http, number: 80, protocol: HTTP}]}
+---
+apiVersion: networking.istio.io/v1
+kind: DestinationRule
+metadata: {name: by-name}
+spec:
+  host: orders.db.example.test
+  trafficPolicy:
+    portLevelSettings: [{port: {number: 80}, tls: {mode: SIMPLE, insecureSkipVerify: true}}]
+";
+
 /// Waits until a request gets the page of the server, which speaks only TLS, or until it fails.
 async fn until_served(scenario: &Scenario, url: &str, expected: bool) {
     eventually(&format!("{url} is served: {expected}"), SOON, async || {
@@ -61,6 +77,21 @@ fn gateways_originate_tls_as_the_rule_says_or_not_at_all() {
         let (own_tls, plain) = (format!("https://{HOST}/"), [80, 81].map(|port| format!("http://{HOST}:{port}/")));
         until_served(scenario, &own_tls, true).await;
 
+        step("a rule in the caller's cluster alone fails the call");
+        scenario.apply("east", EGRESS).await;
+        eventually("the call is refused", SOON, async || {
+            let (report, error) = texts(&scenario.hubctl(&["explain", "--from", "east/web", "--to", &plain[0]]).await);
+            report.contains("hint: apply the rule in that cluster too").then_some(()).ok_or(report + &error)
+        })
+        .await;
+
+        step("the same rule, for the host's own name, in both clusters");
+        scenario.apply("west", EGRESS).await;
+        until_served(scenario, &plain[0], true).await;
+        for cluster in ["east", "west"] {
+            scenario.delete(cluster, EGRESS).await;
+        }
+
         for (what, tls, is_served) in [
             ("the gateway originates TLS", "insecureSkipVerify: true", true),
             ("the system does not trust the server", "sni: orders.db.example.test", false),
@@ -81,6 +112,9 @@ fn gateways_originate_tls_as_the_rule_says_or_not_at_all() {
             log.contains("gateways cannot use for an exported host").then_some(()).ok_or(log)
         })
         .await;
+
+        let (findings, _) = texts(&scenario.hubctl(&["analyze", "--all-clusters"]).await);
+        assert!(findings.contains("other clusters cannot call default/orders:80"), "{findings}");
     });
 }
 

@@ -34,6 +34,9 @@ pub struct ServiceConfig {
     /// `entry` defines how to resolve it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub alias: Option<Host>,
+    /// Set for an exported host: the DestinationRule for the host's own name, without its subsets. Only gateways read it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub host_rules: Option<Arc<DestinationRules>>,
     /// How requests are divided between clusters; `None` = [`ClusterTraffic::default`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub clusters: Option<Arc<ClusterTraffic>>,

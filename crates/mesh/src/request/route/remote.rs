@@ -5,8 +5,10 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use super::clusters::{self, RemoteCandidates};
+use super::context::Context;
 use super::decision::RouteDecision;
 use super::locality::TargetCandidate;
+use super::origination::{LastHop, last_hop};
 use super::rollout::remote_labels;
 use super::splits::{SplitDraw, SplitGroups};
 use super::tier::Target;
@@ -20,12 +22,14 @@ fn group_labels<'a>(group: &'a Group, cluster: &'a ClusterName) -> TopologyLabel
 }
 
 pub(super) fn remote_groups<'a>(
-    view: &'a View,
+    context: &Context<'a>,
     service: &'a Service,
     subset: &Labels,
     splits: SplitDraw,
     decision: &mut RouteDecision,
 ) -> RemoteCandidates<'a> {
+    let view = context.view;
+    let last_hop = last_hop(context, service, decision);
     let mut candidates = RemoteCandidates::default();
     if !service.imports.is_empty() && view.gateways.is_empty() {
         decision.reasons.push(Reason::NoGateway);
@@ -41,7 +45,11 @@ pub(super) fn remote_groups<'a>(
         };
         let pinned = remote_labels(service, import, subset, decision);
         let wanted = &pinned.clone().unwrap_or_default();
-        let groups: Vec<_> = group_candidates(cluster, service, import, wanted, decision.protocol).collect();
+        let mut groups: Vec<_> = group_candidates(cluster, service, import, wanted, decision.protocol).collect();
+        let would_leak = last_hop == LastHop::TlsOnly && !import.tls_ports.contains(&decision.port);
+        let is_unmeshed = |it: &mut TargetCandidate<'_>| matches!(it.target, Target::Remote { unmeshed: true, .. });
+        let lacks_tls = would_leak && groups.extract_if(.., is_unmeshed).count() > 0;
+
         let weight = total_weight(&groups);
         let SplitGroups { mut drawn, others } = match pinned {
             Some(_) => SplitGroups { drawn: groups, others: Vec::new() },
@@ -54,6 +62,7 @@ pub(super) fn remote_groups<'a>(
             let why = match healthy {
                 0 => "no healthy endpoint",
                 _ if weight > 0 => "its route gives no weight to its healthy endpoints",
+                _ if lacks_tls => PLAIN_LAST_HOP,
                 _ if decision.protocol.is_udp() => UNMESHED_UDP,
                 _ => UNMESHED,
             };
@@ -157,6 +166,9 @@ pub(super) fn remote_pod<'a>(
 const UNMESHED_UDP: &str = "its pods have no sidecar, and UDP is forwarded to sidecars only";
 /// Why groups with healthy endpoints cannot be used for TCP connections.
 const UNMESHED: &str = "its pods have no sidecar, and its export does not allow gateways to serve them";
+/// Why groups with healthy endpoints cannot be used by a client whose rule originates TLS.
+const PLAIN_LAST_HOP: &str = "a DestinationRule of this cluster originates TLS, but the gateways there would send plain \
+                              text; hint: apply the rule in that cluster too";
 
 fn usable<'a>(
     view: &'a View,

@@ -9,6 +9,7 @@ use super::decision::RouteDecision;
 use super::index::{self, KeptTargets, Variant};
 use super::locality::TargetCandidate;
 use super::lookup::ResolvedService;
+use super::origination::last_hop;
 use super::remote::{remote_groups, remote_pod};
 use super::server_identity::keep_accepted;
 use super::splits::SplitDraw;
@@ -50,6 +51,7 @@ pub(super) fn tiers(
         udp: decision.protocol.is_udp(),
         clusterset: resolved.clusterset,
         has_backend_tls: resolved.tls.is_some(),
+        last_hop: last_hop(context, service, decision),
         is_hashed: decision.affinity.is_some(),
         is_rollout: decision.is_rollout,
         splits: splits.variant(service, decision),
@@ -121,7 +123,7 @@ fn compute_tiers(
     if shared && (resolved.tls.is_some() || clusters::rules(service).mode == ClusterMode::LocalOnly) {
         decision.reasons.push(Reason::ClusterScope);
     } else if filter.address.is_none() && shared {
-        remote = remote_groups(context.view, service, filter.labels, splits, decision);
+        remote = remote_groups(context, service, filter.labels, splits, decision);
     } else if let Some(address) = filter.address.filter(|_| local.is_empty()) {
         remote.preferred = remote_pod(context.view, service, address, decision);
     } else if !service.imports.is_empty() {

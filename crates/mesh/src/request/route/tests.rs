@@ -16,6 +16,7 @@ pub(super) mod language;
 mod localities;
 mod newer_view;
 mod opaque;
+mod origination;
 mod overlaps;
 mod pods;
 mod properties;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use dial::{Dialer, Source};
 use http::uri::{Authority, Scheme};
 use http::{Request, Response};
-use mesh::model::{ClientTls, ConnectionPool, HostHop, View};
+use mesh::model::{ConnectionPool, HostHop, UnusableRule, View};
 use mesh::request::in_other_family;
 
 use super::connection::{Connection, RESENDS_MAX, UpstreamProtocol};
@@ -82,12 +82,13 @@ struct Host {
 
 impl Host {
     fn scheme(&self) -> Scheme {
-        let has_tls = self.hop.policy.as_ref().is_ok_and(|policy| matches!(policy.tls, ClientTls::Originate(_)));
+        let has_tls = self.hop.policy.as_ref().is_ok_and(|policy| policy.originates_tls());
         if has_tls { Scheme::HTTPS } else { Scheme::HTTP }
     }
 
     async fn open(self: Arc<Self>, address: SocketAddr, alpn: &'static [&[u8]]) -> Result<OriginIo, UpstreamError> {
-        let policy = self.hop.policy.as_ref().map_err(|why| UpstreamError::connect(why.clone()))?;
+        let unusable = |why: &UnusableRule| format!("{}; hint: {}", why.message(), UnusableRule::HINT);
+        let policy = self.hop.policy.as_ref().map_err(|why| UpstreamError::connect(unusable(why)))?;
         let timeout = policy.pool.connect_timeout.min(self.connect_timeout);
         let target = DialTarget { address, host: &self.hop.host, policy, source: None, dialled: None, timeout, alpn };
 

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use federation_crds::{Kind, Manifest, ManifestKey};
 use mesh::model::{
-    DestinationRules, HostPattern, HostPatternError, PortPolicies, Service, ServiceName, Subset, Visibility,
+    DestinationRules, HostPattern, HostPatternError, Labels, PortPolicies, Service, ServiceName, Subset, Visibility,
 };
 
 use super::objects::{Notes, in_order};
@@ -48,6 +48,17 @@ pub(super) fn report(resolved: &Resolved<'_>, key: &ManifestKey) {
 pub(super) fn of_service(resolved: &Resolved<'_>, name: &ServiceName) -> Vec<Arc<DestinationRules>> {
     let hosts = [cluster_host(name), name.clusterset_host()];
     precedence::of_service(resolved, name, &hosts.map(|host| covering(resolved, &host)))
+}
+
+/// The rule for the name of a host that the Service `name` exports, as a client in that Service's namespace would have it.
+pub(super) fn of_exported_host(
+    resolved: &Resolved<'_>,
+    name: &ServiceName,
+    host: &str,
+) -> Option<Arc<DestinationRules>> {
+    let all = precedence::of_service(resolved, name, &[covering(resolved, host), Vec::new()]);
+    let rules = all.iter().find(|it| !it.is_default() && it.applies_to(name.namespace(), &Labels::new()))?;
+    Some(Arc::new(DestinationRules { subsets: BTreeMap::new(), ..DestinationRules::clone(rules) }))
 }
 
 pub(super) fn bind_entries(

@@ -8,6 +8,7 @@ use mesh::model::{
     Host, HostnameEndpoint, Labels, ObjectRef, Resolution, ServiceConfig, ServiceEntryConfig, ServiceName,
 };
 
+use super::destination_rule;
 use crate::resolve::Resolved;
 use crate::resolve::hosts::alias_target;
 
@@ -17,6 +18,9 @@ pub(super) fn configure(resolved: &Resolved<'_>, name: &ServiceName, config: &mu
     config.alias = external_name.map(|it| alias_target(it, name, resolved));
     if let Some(Host::External(host)) = &config.alias {
         config.entry = Some(entry(name, host));
+    }
+    if let (Some(host), true) = (&config.alias, resolved.services().get(name).is_some_and(|it| it.is_exported)) {
+        config.host_rules = destination_rule::of_exported_host(resolved, name, &host.text());
     }
 
     if resolved.needs_export_to_join(name) && resolved.imported().contains_key(name) {

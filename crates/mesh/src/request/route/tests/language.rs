@@ -185,7 +185,15 @@ impl Builder {
         let ports = service.ports.clone();
         service.imports.insert(
             cluster(from),
-            Import { serial: 1, routes: Vec::new(), ports, groups, pods: Vec::new(), target_ports: Default::default() },
+            Import {
+                serial: 1,
+                tls_ports: Default::default(),
+                routes: Vec::new(),
+                ports,
+                groups,
+                pods: Vec::new(),
+                target_ports: Default::default(),
+            },
         );
     }
 
