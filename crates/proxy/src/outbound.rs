@@ -47,6 +47,7 @@ use crate::transport::pool::direct::DirectPool;
 use crate::transport::pool::gateways::Gateways;
 use crate::transport::pool::local::LocalKey;
 use crate::transport::pool::origin::OriginConnector;
+use crate::transport::pool::own_gateway::OwnGateway;
 use crate::transport::pool::peer::PeerConnection;
 use crate::transport::resolve::Resolve;
 
@@ -152,6 +153,11 @@ async fn sweep_pools(engine: Weak<Engine>, watched: Arc<WatchedConnections>, end
 impl Outbound {
     /// Starts the engine; no connection is made before one is needed.
     pub fn start(config: OutboundConfig) -> Self {
+        Self::start_in(config, None)
+    }
+
+    /// As [`Self::start`], for an engine that may run inside an east-west gateway.
+    pub fn start_in(config: OutboundConfig, gateway: Option<OwnGateway>) -> Self {
         let paths = Paths::default();
         let health = HealthTable::default();
         let remote = Arc::new(Pool::for_all_workers());
@@ -165,6 +171,7 @@ impl Outbound {
             directory: config.directory.clone(),
             gateways: Arc::new(
                 Gateways::new(config.credentials.clone(), config.dialer, view, on_path_event)
+                    .with_own(gateway)
                     .with_shares(config.life.shares.clone())
                     .with_metrics(config.recorder.metrics.moves.clone()),
             ),

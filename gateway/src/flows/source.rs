@@ -15,12 +15,14 @@ use mesh::model::{Denial, SpiffeId, View};
 use mesh::transport::{LaneSwitch, RemotePods, TunnelMode};
 use proxy::hbone::{self, H2Io, H2Reader, Incoming, Responder};
 use proxy::io::copy::{Side, copy_flow};
+use proxy::io::stream::Io;
 use proxy::io::when_woken::when_woken;
 use proxy::overload::SHED;
 use proxy::transport::lane::{LaneToken, Laned};
 use proxy::transport::tunnel;
-use tokio::io::AsyncWriteExt;
+use tokio::io::{AsyncWriteExt, DuplexStream};
 use tokio::net::TcpListener;
+use tokio::sync::mpsc;
 
 use crate::flows::accept::{ListenerSpec, PeerStream, accept};
 use crate::flows::context::Context;
@@ -49,32 +51,45 @@ pub(crate) async fn listen(context: Arc<Context>, listener: TcpListener) {
     accept(context, listener, spec, move |context, stream, peer| serve(context, stream, peer, quota.clone())).await;
 }
 
+/// Serves the connections of this process's own engine, which calls for unmeshed clients, until the process drains.
+pub(crate) async fn listen_in_memory(context: Arc<Context>, mut connections: mpsc::UnboundedReceiver<DuplexStream>) {
+    let draining = context.shutdown.draining();
+    while let Some(Some(stream)) = draining.run_until_cancelled(connections.recv()).await {
+        // The engine connects only when it has a certificate.
+        let Some(own) = context.credentials.svid() else { continue };
+        let context = Arc::clone(&context);
+        telemetry::spawn(async move { serve_flows(&context, stream, own.id(), &hbone::Settings::default()).await });
+    }
+}
+
 async fn serve(context: Arc<Context>, stream: PeerStream, peer: PeerIdentity, peers: Quota<SpiffeId>) {
     let Some(_permit) = peers.try_acquire(&peer.id) else {
         return context.metrics.refuse("hbone", "limit");
     };
-    let peer = Arc::new(peer);
-    let drain = context.shutdown.draining();
+
+    let settings = hbone::Settings { round_trip: stream.round_trip(), ..hbone::Settings::default() };
+    tokio::select! {
+        () = serve_flows(&context, stream, &peer.id, &settings) => {}
+        reason = context.until_untrusted(&peer) => tracing::info!(peer = %peer.id, reason, "HBONE connection closed"),
+    }
+}
+
+async fn serve_flows(context: &Arc<Context>, stream: impl Io, peer: &SpiffeId, settings: &hbone::Settings) {
     let handler = {
-        let context = Arc::clone(&context);
-        let peer = Arc::clone(&peer);
+        let context = Arc::clone(context);
+        let peer = Arc::new(peer.clone());
         let pods = PodsInUse::new(usize::MAX);
         move |incoming: Incoming| dispatch(Arc::clone(&context), Arc::clone(&peer), pods.clone(), incoming)
     };
-    let settings = hbone::Settings { round_trip: stream.round_trip(), ..hbone::Settings::default() };
-    tokio::select! {
-        served = hbone::serve(stream, &settings, drain, handler) => {
-            if let Err(error) = served {
-                tracing::info!(peer = %peer.id, %error, "HBONE connection rejected");
-            }
-        }
-        reason = context.until_untrusted(&peer) => tracing::info!(peer = %peer.id, reason, "HBONE connection closed"),
-        () = context.shutdown.ended().cancelled_owned() => {}
+
+    let serving = hbone::serve(stream, settings, context.shutdown.draining(), handler);
+    if let Some(Err(error)) = context.shutdown.ended().run_until_cancelled(serving).await {
+        tracing::info!(%peer, %error, "HBONE connection rejected");
     }
 }
 
 /// `pods` are those to which the connection of the stream has flows.
-async fn dispatch(context: Arc<Context>, peer: Arc<PeerIdentity>, pods: PodsInUse, incoming: Incoming) {
+async fn dispatch(context: Arc<Context>, peer: Arc<SpiffeId>, pods: PodsInUse, incoming: Incoming) {
     match *incoming.request.method() {
         Method::CONNECT => {
             let flow = handle_flow(Arc::clone(&context), peer, pods, incoming);
@@ -88,9 +103,9 @@ async fn dispatch(context: Arc<Context>, peer: Arc<PeerIdentity>, pods: PodsInUs
 }
 
 /// One flow from its header to its end.
-async fn handle_flow(context: Arc<Context>, peer: Arc<PeerIdentity>, pods: PodsInUse, incoming: Incoming) {
+async fn handle_flow(context: Arc<Context>, peer: Arc<SpiffeId>, pods: PodsInUse, incoming: Incoming) {
     let _open = context.open_flow();
-    let mut record = FlowRecord::begin(context.full_name(), "outbound", &peer.id);
+    let mut record = FlowRecord::begin(context.full_name(), "outbound", &peer);
     let parsed = admit(&context, &peer, &incoming, &mut record);
     let (_, reader, responder) = incoming.split();
     match parsed {
@@ -102,7 +117,7 @@ async fn handle_flow(context: Arc<Context>, peer: Arc<PeerIdentity>, pods: PodsI
 
 fn admit(
     context: &Context,
-    peer: &PeerIdentity,
+    peer: &SpiffeId,
     incoming: &Incoming,
     record: &mut FlowRecord,
 ) -> Result<(ParsedHeader, TunnelShare), (Denial, String)> {
@@ -116,11 +131,11 @@ fn admit(
     if view.clusters.contains_key(&parsed.request.cluster) {
         record.cluster = parsed.request.cluster.to_string();
     }
-    let decision = mesh::transport::admit_source(&view, &peer.id, &parsed.request);
+    let decision = mesh::transport::admit_source(&view, peer, &parsed.request);
     record.revision = decision.revision;
     record.reasons = decision.reasons;
     decision.outcome.map_err(|denial| (denial, format!("{} in {}", parsed.request.service, parsed.request.cluster)))?;
-    let share = context.outbound_links(&view, &parsed.request.cluster).admit(&parsed.request.cluster, &peer.id)?;
+    let share = context.outbound_links(&view, &parsed.request.cluster).admit(&parsed.request.cluster, peer)?;
     Ok((parsed, share))
 }
 

@@ -24,11 +24,12 @@ use proxy::records::access::Recorder;
 use proxy::records::live::Live;
 use proxy::records::redact::without_credentials;
 use proxy::transport::lane::LaneOffers;
+use proxy::transport::pool::own_gateway::OwnGateway;
 use proxy::transport::resolve::SystemResolver;
 use quinn::{Endpoint, VarInt};
 use telemetry::{AccessLog, Admin, Control, Readiness, Registry, Shutdown};
 use tokio::net::TcpListener;
-use tokio::sync::watch;
+use tokio::sync::{mpsc, watch};
 
 use super::config::Config;
 use super::error::{RunError, bind};
@@ -158,7 +159,9 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
     let states = cluster_states::follow(parts.registry.clone(), parts.view.clone(), Arc::clone(&paths), ended.clone());
     telemetry::spawn(states);
     telemetry::spawn(super::splice_names::warn_of_unknown(parts.lanes.splice_with.clone(), parts.view.clone()));
-    let (unmeshed_servers, listeners, live) = start_unmeshed_engines(&parts, hbone.ip(), &metrics);
+    let (connections, own_connections) = mpsc::unbounded_channel();
+    let own = OwnGateway { name: parts.name.clone(), connections };
+    let (unmeshed_servers, listeners, live) = start_unmeshed_engines(&parts, own, hbone.ip(), &metrics);
 
     // What the connections to one remote gateway carry, so that the shares hold when only one is left.
     let link_streams =
@@ -209,6 +212,7 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
     telemetry::spawn(unmeshed_servers.follow(ended));
     telemetry::spawn(Arc::clone(&listeners).follow());
     telemetry::spawn(source::listen(Arc::clone(&context), parts.hbone));
+    telemetry::spawn(source::listen_in_memory(Arc::clone(&context), own_connections));
     telemetry::spawn(destination::quic::listen(Arc::clone(&context), endpoint.clone()));
     if let Some(tcp) = parts.tcp {
         telemetry::spawn(destination::tcp::listen(Arc::clone(&context), tcp));
@@ -222,6 +226,7 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
 /// Starts what serves unmeshed clients and servers, with the engines of the sidecars.
 fn start_unmeshed_engines(
     parts: &GatewayComponents,
+    own: OwnGateway,
     bind: IpAddr,
     gateway_metrics: &Metrics,
 ) -> (Arc<UnmeshedServers>, Arc<UnmeshedClientListeners>, Arc<Live>) {
@@ -232,7 +237,7 @@ fn start_unmeshed_engines(
     let live = Arc::clone(&recorder.live);
     let life = Lifecycle::new(parts.shutdown.draining(), parts.shutdown.ended()).with_shares(parts.shares.clone());
 
-    let outbound = Outbound::start(OutboundConfig {
+    let config = OutboundConfig {
         directory: Arc::new(parts.view.clone()),
         credentials: parts.credentials.clone(),
         resolver: Arc::new(SystemResolver),
@@ -240,7 +245,8 @@ fn start_unmeshed_engines(
         life: life.clone(),
         namespace: parts.namespace.clone(),
         dialer: dial::Dialer::unmarked(),
-    });
+    };
+    let outbound = Outbound::start_in(config, Some(own));
 
     let views = parts.view.clone();
     let name = parts.name.clone();

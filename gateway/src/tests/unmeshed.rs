@@ -278,6 +278,20 @@ async fn an_unmeshed_client_appears_as_the_gateway_and_only_while_policy_allows_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_gateway_reaches_its_own_tunnels_without_a_socket() {
+    let world = world(unmeshed_west(echo().await, Some(EAST_GATEWAY))).await;
+    let port = free_port(world.east.hbone()).await;
+    let dialled = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let mut view = open_east(&world, Some(port.port()));
+    Arc::make_mut(view.gateways.get_mut("gateway-1").unwrap()).hbone_address = dialled.local_addr().unwrap();
+    world.east.view.send(Arc::new(view)).unwrap();
+    until_rows(&world, 1).await;
+
+    assert_eq!(send_plaintext(port).await.unwrap(), b"word");
+    assert!(dialled.into_std().unwrap().accept().is_err(), "the gateway has dialled its own address");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn after_a_failure_flows_to_a_tcp_port_are_denied_so_that_another_gateway_is_tried() {
     let closed = super::outcomes::closed_port();
     let world = world(unmeshed_west(closed.local_addr().unwrap(), None)).await;

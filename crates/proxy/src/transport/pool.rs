@@ -19,6 +19,7 @@ mod idle_budget;
 pub mod local;
 mod mover;
 pub mod origin;
+pub mod own_gateway;
 pub mod peer;
 mod pooled;
 mod reported_paths;

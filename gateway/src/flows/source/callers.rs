@@ -2,7 +2,7 @@
 //! cluster asks for them.
 
 use http::StatusCode;
-use identity::PeerIdentity;
+use mesh::model::SpiffeId;
 use proxy::hbone::Incoming;
 use tokio::io::AsyncWriteExt;
 
@@ -13,8 +13,8 @@ pub(crate) const CALLERS: &str = "/isthmus/callers";
 
 /// Responds with the clusters that have a connection to this gateway. Only the other gateways of this cluster may ask,
 /// because workloads need not know who calls their cluster.
-pub(super) async fn answer(context: &Context, peer: &PeerIdentity, incoming: Incoming) {
-    if context.credentials.svid().is_none_or(|own| *own.id() != peer.id) {
+pub(super) async fn answer(context: &Context, peer: &SpiffeId, incoming: Incoming) {
+    if context.credentials.svid().is_none_or(|own| own.id() != peer) {
         return incoming.refuse(StatusCode::FORBIDDEN, Vec::new());
     }
 

@@ -1,8 +1,8 @@
 //! Unmeshed clients: a port for each imported service port that policy opens to them.
 //!
 //! The port alone determines the destination. The gateway forwards connections as any workload would, under its own
-//! identity, through an HBONE connection to itself or another gateway of the cluster. It names the client's pod to the server
-//! (ADR 48).
+//! identity, and names the client's pod to the server (ADR 48). It uses its own tunnels, or those of another gateway of the
+//! cluster while they are better.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};

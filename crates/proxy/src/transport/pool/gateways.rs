@@ -21,6 +21,8 @@ use tokio_util::task::AbortOnDropHandle;
 use super::departures::Departures;
 use super::gateway_failures::GatewayFailures;
 use super::local::{self, LocalKey};
+use super::own_gateway::OwnGateway;
+use super::peer::PeerConnection;
 use super::reported_paths::{ClusterLinks, UsablePaths};
 use super::tunnel_lease::{GatewayConnection, TunnelLease};
 use super::{Lease, Pool, PoolRequest};
@@ -63,6 +65,7 @@ pub struct Gateways {
     pub(crate) watched: Arc<WatchedConnections>,
     pub(super) credentials: Credentials,
     dialer: Dialer,
+    own: Option<OwnGateway>,
     pub(super) view: CurrentView,
     on_path_event: OnPathEvent,
     pub(super) links: ClusterLinks,
@@ -94,6 +97,7 @@ impl Gateways {
             watched: Arc::default(),
             credentials,
             dialer,
+            own: None,
             view,
             on_path_event,
             links: ClusterLinks::default(),
@@ -117,9 +121,20 @@ impl Gateways {
         Self { move_metrics, ..self }
     }
 
-    /// Lets a flow take a lane when it becomes busy, if the gateway has offered one.
+    /// Prefers the gateway of this process, and reaches it through memory.
+    #[must_use]
+    pub(crate) fn with_own(self, own: Option<OwnGateway>) -> Self {
+        Self { own, ..self }
+    }
+
+    /// Returns the way into a gateway if it is that of this process.
+    pub(super) fn as_own(&self, gateway: &LocalGateway) -> Option<&OwnGateway> {
+        self.own.as_ref().filter(|own| own.name == gateway.name)
+    }
+
+    /// Lets a flow take a lane when it becomes busy, if the gateway has offered one. No socket is faster than memory.
     pub(super) fn take_lane_offer(&self, flow: &mut Laned<H2Io>, gateway: &Arc<LocalGateway>, accepted: &Accepted) {
-        if let Ok(token) = LaneToken::try_from(&accepted.lane[..]) {
+        if let (Ok(token), None) = (LaneToken::try_from(&accepted.lane[..]), self.as_own(gateway)) {
             flow.dial_when_busy(self.dial_lane(gateway, token));
         }
     }
@@ -247,10 +262,12 @@ impl Gateways {
         let watchdog = Some(Watchdog::local(self.doubts.clone(), Subject::Proxy(address)));
         let settings = Settings { stream_window: STREAM_WINDOW, is_removed, watchdog, ..Settings::default() };
         let key = LocalKey { address, expected: gateway.identity.clone() };
-        let connection =
-            local::connect(self.dialer, &self.credentials, (&key, &upstream), timeout, None, settings).await?;
+        let connection = match self.as_own(gateway) {
+            Some(own) => PeerConnection::handshake(own.connect()?, &settings).await?,
+            None => local::connect(self.dialer, &self.credentials, (&key, &upstream), timeout, None, settings).await?,
+        };
         let hbone = connection.client;
-        let own_address = connection.own_address;
+        let own_address = self.as_own(gateway).map_or(connection.own_address, |_| Some(address.ip()));
 
         let (watched, name, on_path_event) = (hbone.clone(), gateway.name.clone(), self.on_path_event.clone());
         let paths = UsablePaths::new(self.links.clone(), self.doubts.clone());

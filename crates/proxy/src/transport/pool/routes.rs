@@ -78,7 +78,8 @@ impl Gateways {
                 best_path: self.with_doubt(address, reported),
                 has_failed: self.failures.for_cluster(address, cluster).obstacle().is_some(),
                 has_stalled: self.failures.for_service(address, cluster, service).obstacle().is_some(),
-                flows: self.health.get(&address).active,
+                // Another gateway would add a hop, and a second process whose exit ends the flow.
+                flows: self.as_own(gateway).map_or_else(|| self.health.get(&address).active + 1, |_| 0),
             };
             (rank, rand::random::<u32>())
         });
