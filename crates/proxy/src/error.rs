@@ -137,6 +137,7 @@ impl UpstreamError {
             // Envoy has no flag for what its policies deny.
             Denial::PayloadTooLarge
             | Denial::Policy
+            | Denial::Unidentified
             | Denial::SourceMismatch
             | Denial::MtlsRequired
             | Denial::MtlsDisabled => flag::NONE,
@@ -351,7 +352,9 @@ impl UpstreamError {
     /// The status of the response that the client gets.
     pub fn status(&self) -> StatusCode {
         match self.denial {
-            Some(Denial::Policy | Denial::SourceMismatch | Denial::MtlsRequired) => StatusCode::FORBIDDEN,
+            Some(Denial::Policy | Denial::Unidentified | Denial::SourceMismatch | Denial::MtlsRequired) => {
+                StatusCode::FORBIDDEN
+            }
             Some(Denial::MtlsDisabled) => StatusCode::SERVICE_UNAVAILABLE,
             Some(Denial::NoRoute) => StatusCode::NOT_FOUND,
             Some(Denial::PayloadTooLarge) => StatusCode::PAYLOAD_TOO_LARGE,

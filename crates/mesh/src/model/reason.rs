@@ -246,6 +246,8 @@ pub enum Denial {
     EndpointUnreachable,
     /// A policy denies the peer.
     Policy,
+    /// Access depends on the pod of a client without a sidecar, and its gateway could not identify the pod.
+    Unidentified,
     /// mTLS is required and the peer used plain text.
     MtlsRequired,
     /// The port accepts only plain text and the peer used mTLS.
@@ -269,7 +271,7 @@ pub enum Denial {
 }
 
 impl Denial {
-    const ALL: [Self; 20] = [
+    const ALL: [Self; 21] = [
         Self::BadHeader,
         Self::VersionUnsupported,
         Self::SourceMismatch,
@@ -280,6 +282,7 @@ impl Denial {
         Self::NoEndpoint,
         Self::EndpointUnreachable,
         Self::Policy,
+        Self::Unidentified,
         Self::MtlsRequired,
         Self::MtlsDisabled,
         Self::Draining,
@@ -305,6 +308,7 @@ impl Denial {
             Self::NoEndpoint => "no-endpoint",
             Self::EndpointUnreachable => "endpoint-unreachable",
             Self::Policy => "policy",
+            Self::Unidentified => "unidentified",
             Self::MtlsRequired => "mtls-required",
             Self::MtlsDisabled => "mtls-disabled",
             Self::Draining => "draining",

@@ -218,7 +218,7 @@ impl Engine {
                 drop((app, permit));
                 let denial = denied.denial;
                 (connection.record.revision, connection.record.reasons) = (denied.revision, denied.reasons);
-                if denial == Denial::Policy {
+                if matches!(denial, Denial::Policy | Denial::Unidentified) {
                     return self.serve_silent_client_http_only(io, connection, denial, flag::NONE).await;
                 }
                 io.abort();

@@ -224,7 +224,7 @@ impl PolicyEnforcer {
             mesh::request::authorize(policy, access)
         });
         let AccessDecision { outcome, external_authorizers: ask, audit, mut reasons } = decision;
-        let refuse = |flag, reasons| ConnectionRefusal { denial: Denial::Policy, flag, reasons, audit };
+        let refuse = |denial, flag, reasons| ConnectionRefusal { denial, flag, reasons, audit };
         for authorizer in ask {
             let verdict = Box::pin(authorizer::check_connection(&self.0.calls, &authorizer, downstream)).await;
             reasons.push(Reason::Note { text: describe_verdict(&authorizer.name, &verdict) });
@@ -234,12 +234,12 @@ impl PolicyEnforcer {
                 Verdict::Failed(_) => authorizer.fail_open,
             };
             if !passes {
-                return Err(Box::new(refuse(flag::UNAUTHORIZED_EXTERNAL_SERVICE, reasons)));
+                return Err(Box::new(refuse(Denial::Policy, flag::UNAUTHORIZED_EXTERNAL_SERVICE, reasons)));
             }
         }
         match outcome {
             Ok(()) => Ok(ConnectionAdmission { reasons, audit }),
-            Err(_) => Err(Box::new(refuse(flag::NONE, reasons))),
+            Err(denial) => Err(Box::new(refuse(denial, flag::NONE, reasons))),
         }
     }
 }

@@ -92,7 +92,9 @@ pub fn authorize_locally(policy: &InboundPolicy, request: &AccessRequest<'_>) ->
     let client = request.doubts.and_then(|doubts| doubts.unmeshed_client.as_ref());
     let mut reasons = Vec::from_iter(client.map(UnmeshedClient::reason));
     let audit = audit(policy, &readings, &mut reasons);
-    let outcome = deny_or_allow(policy, &readings, &mut reasons);
+    // The same policies may admit the pod, so its operator should look at why it has no name.
+    let outcome = deny_or_allow(policy, &readings, &mut reasons)
+        .map_err(|denial| if client == Some(&UnmeshedClient::Unidentified) { Denial::Unidentified } else { denial });
 
     if let Err(denial) = outcome {
         if readings.without_home().is_some_and(|here| deny_or_allow(policy, &here, &mut Vec::new()).is_ok()) {

@@ -20,8 +20,9 @@ pub fn admit_unmeshed_client(view: &View, name: &ServiceName, port: u16, client:
         return Err(Reason::RevokedClient);
     }
 
-    match service.unmeshed_clients_from() {
-        Some(list) if !identity.is_some_and(|identity| list.has_account(identity)) => Err(Reason::UnlistedClient),
+    match (service.unmeshed_clients_from(), client) {
+        (Some(_), Err(why)) => Err(Reason::UnidentifiedClient { why: why.to_string() }),
+        (Some(list), Ok(pod)) if !list.has_account(&pod.identity) => Err(Reason::UnlistedClient),
         _ => Ok(()),
     }
 }
@@ -83,7 +84,7 @@ mod tests {
     #[test]
     fn an_unidentified_client_is_in_no_list() {
         for why in Unidentified::ALL {
-            assert_eq!(admit(&view(Some("*")), &Err(why)), Err(Reason::UnlistedClient));
+            assert_eq!(admit(&view(Some("*")), &Err(why)), Err(Reason::UnidentifiedClient { why: why.to_string() }));
             assert_eq!(admit(&view(None), &Err(why)), Ok(()));
         }
     }

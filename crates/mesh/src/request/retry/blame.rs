@@ -167,6 +167,7 @@ fn culprit(facts: &FailureFacts) -> Culprit {
 fn culprit_of_denial(denial: Denial, next_hop: Culprit) -> Culprit {
     match denial {
         Denial::Policy
+        | Denial::Unidentified
         | Denial::SourceMismatch
         | Denial::MtlsRequired
         | Denial::MtlsDisabled

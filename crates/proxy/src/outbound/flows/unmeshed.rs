@@ -43,6 +43,7 @@ impl UnmeshedCall {
             record.mutual_tls = false;
         }
         if let Err(why) = self.client {
+            record.reasons.retain(|reason| !matches!(reason, Reason::UnidentifiedClient { .. }));
             record.reasons.insert(0, Reason::UnidentifiedClient { why: why.to_string() });
         }
     }
@@ -75,7 +76,8 @@ impl Outbound {
     /// Records a connection that the gateway has denied for this `reason`.
     pub fn record_denied_call(&self, call: &UnmeshedCall, reason: Reason) {
         let view = self.0.view();
-        let denial = Denial::Policy;
+        let is_unidentified = matches!(reason, Reason::UnidentifiedClient { .. });
+        let denial = if is_unidentified { Denial::Unidentified } else { Denial::Policy };
         let mut record =
             Record::begin(Reporter::Source, "tcp", authority_of(&call.service.clusterset_host(), call.port));
         self.0.set_source(&mut record, &view, None);

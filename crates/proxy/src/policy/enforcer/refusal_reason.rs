@@ -89,6 +89,7 @@ impl RefusalReason {
     /// Envoy's `response_code_details`.
     fn details(&self, reasons: &[Reason]) -> Cow<'static, str> {
         Cow::Borrowed(match self {
+            Self::Policy(Denial::Unidentified) => Denial::Unidentified.as_str(),
             Self::Policy(_) => {
                 return Cow::Owned(format!("rbac_access_denied_matched_policy[{}]", matched_rule(reasons)));
             }

@@ -83,3 +83,10 @@ fn revocations_and_scopes_apply_to_a_claim() {
     assert_eq!([&web, &old, &bank].map(|id| passes(UnmeshedClient::Identified(id.clone()))), [true, false, false]);
     assert_eq!([&web, &old, &bank].map(|id| passes(UnmeshedClient::Claimed(id.clone()))), [true, false, true]);
 }
+
+#[test]
+fn a_client_without_a_name_is_not_reported_as_denied_by_a_policy() {
+    let outcome =
+        |client| decide("ALLOW from namespaces=bank", &format!("peer=isthmus-system/gateway {client}")).outcome;
+    assert_eq!(["unidentified", "identified=shop/web"].map(outcome), [Err(Denial::Unidentified), Err(Denial::Policy)]);
+}
