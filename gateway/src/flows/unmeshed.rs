@@ -2,6 +2,7 @@
 
 pub(crate) mod clients;
 pub(crate) mod explain;
+mod foreign_addresses;
 pub(crate) mod host_probes;
 pub(crate) mod identify;
 pub(crate) mod servers;

@@ -5,8 +5,10 @@ use std::time::Duration;
 
 use discovery::ClientPods;
 use mesh::model::{ClientLookup, Unidentified};
+use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
 
+use super::foreign_addresses::ForeignAddresses;
 use crate::flows::quota::Quota;
 
 /// How long a connection is held if its access depends on its pod. A new pod can call before the API server lists its address.
@@ -27,11 +29,17 @@ pub(crate) struct Identifier {
     pods: ClientPods,
     held_by_address: Quota<IpAddr>,
     held: Quota<()>,
+    foreign: Mutex<ForeignAddresses>,
 }
 
 impl Identifier {
     pub(crate) fn new(pods: ClientPods) -> Self {
-        Self { pods, held_by_address: Quota::new(HELD_PER_ADDRESS), held: Quota::new(HELD_MAX) }
+        Self {
+            pods,
+            held_by_address: Quota::new(HELD_PER_ADDRESS),
+            held: Quota::new(HELD_MAX),
+            foreign: Mutex::default(),
+        }
     }
 
     /// Looks up the pod of a connection whose access does not depend on the pod. The wait is short, so that a silent
@@ -48,7 +56,8 @@ impl Identifier {
         let may_change = |lookup: &ClientLookup| lookup.as_ref().is_err_and(|why| why.is_temporary());
 
         let mut lookup = self.pods.look_up(address, deadline).await;
-        if !may_change(&lookup) {
+        let is_foreign = self.foreign.lock().handle_new_connection(address, &lookup, Instant::now());
+        if is_foreign || !may_change(&lookup) {
             return lookup;
         }
 
@@ -68,6 +77,8 @@ impl Identifier {
             sleep(RETRY).await;
             lookup = self.pods.look_up(address, deadline).await;
         }
+
+        self.foreign.lock().handle_end_of_hold(address, &lookup, Instant::now());
         lookup
     }
 }
@@ -112,6 +123,17 @@ mod tests {
 
             assert_eq!((identifier.if_known(ADDRESS).await, start.elapsed()), (Err(why), Duration::ZERO));
             assert_eq!((identifier.wait_for(ADDRESS).await.map(drop), start.elapsed()), (expected, waited), "{why}");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_the_first_connection_from_an_address_without_a_pod_is_held() {
+        let identifier = identifier(Unidentified::UnknownAddress, Duration::from_secs(3600));
+        let start = Instant::now();
+
+        for _ in 0..3 {
+            assert_eq!(identifier.wait_for(ADDRESS).await, Err(Unidentified::UnknownAddress));
+            assert_eq!(start.elapsed(), HOLD_MAX - RETRY);
         }
     }
 
