@@ -126,6 +126,12 @@ impl Config {
         settings::reference::<File>()
     }
 
+    /// Where other pods reach this agent's discovery port. `None` outside Kubernetes.
+    pub(crate) fn pod_discovery_address(&self) -> Option<std::net::SocketAddr> {
+        let ip = std::env::var("POD_IP").ok()?.parse().ok()?;
+        Some(std::net::SocketAddr::new(ip, self.listen.discovery.port()))
+    }
+
     /// Reads and checks a file.
     pub fn load(path: &Path) -> Result<Self, ConfigError> {
         settings::load(path, Self::check)

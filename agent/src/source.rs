@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use config::local::{HostAnswers, MeshAddresses, with_host_answers};
 use config::resolve::lost::Losses;
@@ -44,8 +44,32 @@ pub struct Content {
     pub gateways: Vec<GatewayConfig>,
     /// Clusterset addresses that the cluster allocated itself. Other services have those of the hub.
     pub addresses: Arc<BTreeMap<ServiceName, Vec<IpAddr>>>,
-    /// Whether the agent cannot watch pods at present, so that an address may belong to another pod by now.
-    pub are_pods_stale: bool,
+    /// Whether the pods are up to date.
+    pub pod_contact: PodContact,
+}
+
+/// Whether an agent sees the changes of pods.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum PodContact {
+    /// It does.
+    #[default]
+    Watching,
+    /// The API server has not answered since this time.
+    LostSince(SystemTime),
+    /// The API server answers, and so schedules pods, but has denied access to them since this time.
+    ForbiddenSince(SystemTime),
+}
+
+impl PodContact {
+    /// Adds that the API server is known to be `away_since` a time, which a watch may not notice.
+    #[must_use]
+    pub(crate) fn with_outage(self, away_since: Option<SystemTime>) -> Self {
+        match (self, away_since) {
+            (Self::Watching, Some(away)) => Self::LostSince(away),
+            (Self::LostSince(lost), Some(away)) => Self::LostSince(lost.min(away)),
+            _ => self,
+        }
+    }
 }
 
 impl Content {

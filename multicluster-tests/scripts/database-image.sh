@@ -11,7 +11,7 @@ fi
 
 root=$(mktemp -d)
 trap 'rm -rf "$root"' EXIT
-programs=(/bin/{sh,sleep} /usr/bin/{etcd,etcdctl} "$postgres"/bin/{postgres,initdb,psql,pg_basebackup})
+programs=(/bin/{sh,sleep} /usr/bin/{etcd,etcdctl} "$postgres"/bin/{postgres,initdb,psql,pgbench,pg_basebackup})
 programs+=("$postgres"/lib/{plpgsql,dict_snowball,libpqwalreceiver}.so)
 mapfile -t libraries < <(ldd "${programs[@]}" | grep -o '/[^ ]* (' | tr -d ' (' | sort -u)
 cp --recursive --dereference --parents "${programs[@]}" "${libraries[@]}" "/usr/share/postgresql/${postgres##*/}" "$root"

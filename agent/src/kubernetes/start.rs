@@ -2,7 +2,6 @@
 //! it writes back.
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
 use std::sync::Arc;
 
 use api::hub::Instance;
@@ -35,7 +34,7 @@ use crate::exports::signed_exports::SignedExports;
 use crate::facts::RemoteFacts;
 use crate::leadership::{Leadership, while_leading};
 use crate::metrics::Metrics;
-use crate::source::Content;
+use crate::source::{Content, PodContact};
 use crate::state::{Replicated, replicate};
 use crate::trust::authority::{Authority, LiveAuthority, with_current};
 
@@ -86,7 +85,7 @@ pub(crate) struct ClusterView {
     inventory: Arc<SharedInventory>,
     gateways: Vec<GatewayConfig>,
     addresses: Arc<ClustersetAddresses>,
-    are_pods_stale: bool,
+    pod_contact: PodContact,
 }
 
 /// The state of the agent that its tasks on Kubernetes read.
@@ -115,8 +114,7 @@ impl Cluster {
         let name = std::env::var("POD_NAME").unwrap_or_else(|_| format!("agent-{:016x}", rand::random::<u64>()));
         // What a version on trial wrote, the other one might not read.
         let role = if config.revision.is_some() { LeaseRole::Observer } else { LeaseRole::Candidate };
-        let ip = std::env::var("POD_IP").ok().and_then(|ip| ip.parse().ok());
-        let address = ip.map(|ip| SocketAddr::new(ip, config.listen.discovery.port()));
+        let address = config.pod_discovery_address();
         let replica = AgentReplica::start(client.clone(), name.clone(), address, role, &secrets, shutdown);
         let (cluster, data_dir) = (config.cluster.clone(), config.data_dir.clone());
         let joiner = Joiner {
@@ -339,8 +337,8 @@ async fn combine(
         let (current, known) = (Arc::clone(&objects.borrow_and_update()), Arc::clone(&addresses.borrow_and_update()));
         if let Some(inventory) = &current.inventory {
             let (inventory, gateways) = (Arc::clone(inventory), current.gateways.clone());
-            let are_pods_stale = current.are_pods_stale;
-            views.send_replace(Arc::new(ClusterView { inventory, gateways, addresses: known, are_pods_stale }));
+            let pod_contact = current.pod_contact;
+            views.send_replace(Arc::new(ClusterView { inventory, gateways, addresses: known, pod_contact }));
         }
         let changed = tokio::select! {
             changed = objects.changed() => changed,
@@ -359,12 +357,12 @@ impl ClusterView {
         let same = same_inventory
             && self.gateways == current.gateways
             && *self.addresses == *current.addresses
-            && self.are_pods_stale == current.are_pods_stale;
+            && self.pod_contact == current.pod_contact;
         let compiled = || match same_inventory {
             true => Content { digests: BTreeMap::new(), ..current.clone() },
             false => current.followed_by(Arc::clone(&self.inventory), trust_domain),
         };
         let (gateways, addresses) = (self.gateways.clone(), Arc::clone(&self.addresses));
-        (!same).then(|| Content { gateways, addresses, are_pods_stale: self.are_pods_stale, ..compiled() })
+        (!same).then(|| Content { gateways, addresses, pod_contact: self.pod_contact, ..compiled() })
     }
 }

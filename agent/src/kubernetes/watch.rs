@@ -125,7 +125,7 @@ pub(crate) async fn run(
                 let next = Objects {
                     inventory: source.complete.then(|| Arc::clone(&source.inventory)),
                     lost_since: watched.lost_since.into_iter().chain(away).min(),
-                    are_pods_stale: watched.are_pods_stale || away.is_some(),
+                    pod_contact: watched.pod_contact.with_outage(away),
                     ..watched
                 };
                 objects.send_replace(Arc::new(next));

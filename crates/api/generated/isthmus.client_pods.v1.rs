@@ -10,6 +10,18 @@ pub struct LookUpResponse {
     /// One for each address, in the same order.
     #[prost(message, repeated, tag = "1")]
     pub answers: ::prost::alloc::vec::Vec<Answer>,
+    /// Set while the agent has no contact with the API server.
+    #[prost(message, optional, tag = "2")]
+    pub lost_contact: ::core::option::Option<LostContact>,
+}
+/// The answers are from the agent's last contact. Those of an agent with a later contact are better.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LostContact {
+    #[prost(uint64, tag = "1")]
+    pub milliseconds_ago: u64,
+    /// The discovery addresses of the other agents, as ip:port.
+    #[prost(string, repeated, tag = "2")]
+    pub other_agents: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Answer {

@@ -69,6 +69,8 @@ pub struct Pod {
     /// Whether the pod is being deleted, in which case it may have given up its addresses. This is known only on
     /// Kubernetes.
     pub is_terminating: bool,
+    /// Whether it belongs to a Job, and so gives up its address without being deleted.
+    pub is_of_job: bool,
     /// Whether it has a proxy of the mesh: a sidecar, or an ingress or egress gateway.
     pub meshed: bool,
     /// Whether that proxy is known to be a sidecar. Only Kubernetes tells.
@@ -100,6 +102,7 @@ impl Default for Pod {
             host_network: false,
             created_at: 0,
             is_terminating: false,
+            is_of_job: false,
             meshed: false,
             has_sidecar: false,
             mtls: MtlsMode::Permissive,

@@ -8,6 +8,7 @@ mod client_pods;
 mod connect;
 mod issue;
 mod metrics;
+mod other_agents;
 mod rate_limits;
 mod readiness;
 mod reports;
@@ -42,6 +43,7 @@ pub use client_pods::{ADDRESSES_PER_LOOKUP, ClientPods};
 pub use reports::TrafficReporter;
 pub use unmeshed_identities::UnmeshedIdentities;
 
+use other_agents::{GrpcAgents, PodLookups};
 use resource_name::ResourceName;
 use session::{DiscoveryState, Session};
 use shared::Shared;
@@ -108,6 +110,7 @@ pub struct Client {
     shared: Arc<Shared>,
     channel: reports::CurrentChannel,
     limiter: RateLimiter,
+    dialer: Dialer,
 }
 
 impl Client {
@@ -183,7 +186,17 @@ impl Client {
             shutdown,
         };
         telemetry::spawn(follower.run());
-        Ok(Self { role: config.role, view, state: known, credentials, unmeshed_identities, shared, channel, limiter })
+        Ok(Self {
+            role: config.role,
+            view,
+            state: known,
+            credentials,
+            unmeshed_identities,
+            shared,
+            channel,
+            limiter,
+            dialer: config.dialer,
+        })
     }
 
     /// The last good view, and every later one.
@@ -204,7 +217,13 @@ impl Client {
     /// Starts the task that looks up the pods of unmeshed clients, and returns its handle. Only gateways get answers.
     pub fn client_pods(&self) -> ClientPods {
         let channel = self.channel.clone();
-        ClientPods::start(move |addresses| client_pods::call_agent(channel.borrow().clone(), addresses))
+        let agents = GrpcAgents { dialer: self.dialer, credentials: self.credentials.clone() };
+        let lookups = Arc::new(PodLookups::new(agents));
+
+        ClientPods::start(move |addresses| {
+            let (lookups, own) = (Arc::clone(&lookups), channel.borrow().clone());
+            async move { lookups.look_up(own, addresses).await }
+        })
     }
 
     /// The proxy's rate limiter, which gets the tokens of shared limits from the agent.

@@ -35,5 +35,6 @@ mod trust;
 mod two_nodes;
 mod unattended;
 mod unmeshed;
+mod unmeshed_outages;
 mod unusual;
 mod upgrades;

@@ -7,9 +7,9 @@ use multicluster_tests::{KindScenario, check_page_text, step};
 use crate::support::{DATABASE_IMAGE, EMPTY, FROM_WEST, UNRESOLVED, curl, load_database_image};
 
 const PAGE: &str = include_str!("../../../docs/getting-started/without-sidecars.md");
-const QUERY: &str = "psql -h orders.db.example.test -U postgres -Atc \"select 'connected'\"";
+pub(crate) const QUERY: &str = "psql -h orders.db.example.test -U postgres -Atc \"select 'connected'\"";
 /// What `psql` prints when the gateway ends its connection.
-const DENIED: [&str; 2] = ["server closed the connection", "Connection reset by peer"];
+pub(crate) const DENIED: [&str; 2] = ["server closed the connection", "Connection reset by peer"];
 
 const GLOBAL_SERVICE: &str = r#"
 apiVersion: v1
@@ -24,7 +24,7 @@ spec: {services: [reviews], unmeshedClientsFrom: [default/web]}
 "#;
 
 /// A guard for the tutorial's database, which is not part of the fleet. Dropping the guard removes the database.
-struct Database;
+pub(crate) struct Database;
 
 impl Database {
     /// Removes the database's container and Docker network, including any that a crashed run left.
@@ -45,15 +45,30 @@ impl Drop for Database {
     }
 }
 
+/// Two clusters at the end of the tutorial.
+pub(crate) struct Tutorial {
+    pub(crate) database: Database,
+    pub(crate) scenario: KindScenario,
+    /// The data of CoreDNS's ConfigMap in `east` before the installation.
+    corefile: String,
+}
+
+impl Tutorial {
+    pub(crate) async fn follow() -> Self {
+        let scenario = KindScenario::up(EMPTY, KindOptions { no_install: true, ..KindOptions::default() }).await;
+        load_database_image(&scenario, &["east"]).await;
+        let corefile = scenario.sh("east -n kube-system get configmap coredns -o 'jsonpath={.data}'").await;
+        Database::remove();
+        let database = Database;
+
+        follow_the_tutorial(&scenario).await;
+        Self { database, scenario, corefile }
+    }
+}
+
 #[tokio::test]
 async fn pods_without_sidecars_call_another_cluster() {
-    let scenario = KindScenario::up(EMPTY, KindOptions { no_install: true, ..KindOptions::default() }).await;
-    load_database_image(&scenario, &["east"]).await;
-    let corefile = scenario.sh("east -n kube-system get configmap coredns -o 'jsonpath={.data}'").await;
-    Database::remove();
-    let _database = Database;
-
-    follow_the_tutorial(&scenario).await;
+    let Tutorial { scenario, database: _database, corefile } = Tutorial::follow().await;
     jobs_connect_as_soon_as_they_start(&scenario).await;
     a_reused_address_grants_nothing(&scenario).await;
     masqueraded_clients_are_denied(&scenario).await;

@@ -20,6 +20,8 @@ use super::read::Read;
 /// Delays before a failed watch begins again.
 pub(super) const BACKOFF: Backoff = Backoff::new(Duration::from_millis(500), LONGEST_DELAY);
 pub(super) const LONGEST_DELAY: Duration = Duration::from_secs(30);
+/// The longest delay for pods. Once the API server is back, addresses change hands again, while remembered pods are still named.
+pub(super) const POD_BACKOFF: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(4));
 /// A server that takes longer for the next page of a list hangs.
 pub(super) const PAGE_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -46,7 +48,21 @@ where
     F: Fn(K) -> R,
     R: Future<Output = Result<Read, kube::Error>>,
 {
-    let mut backoff = BACKOFF;
+    follow_with(BACKOFF, api, config, reports, read).await;
+}
+
+/// As [`follow`], with other delays.
+pub(super) async fn follow_with<K, F, R>(
+    mut backoff: Backoff,
+    api: Api<K>,
+    config: watcher::Config,
+    reports: Reports,
+    read: F,
+) where
+    K: Resource + Clone + DeserializeOwned + Debug + Send + 'static,
+    F: Fn(K) -> R,
+    R: Future<Output = Result<Read, kube::Error>>,
+{
     loop {
         let began = Instant::now();
         let loss = until_lost(&api, &config, &reports, &read).await;

@@ -15,6 +15,7 @@ use super::observed::{Content, Observed, Refusal, Watched};
 use super::pods::PodRecord;
 use super::target::{Watch, is_of_gateway_api};
 use crate::config::GatewayConfig;
+use crate::source::PodContact;
 
 const SLICES: Watch = Watch::Manifests(Kind::EndpointSlice);
 
@@ -36,8 +37,8 @@ pub(crate) struct Objects {
     pub(crate) gateway_api_releases: BTreeSet<Option<String>>,
     /// When the agent lost the ability to watch some or all objects. The last known state stays in effect.
     pub(crate) lost_since: Option<SystemTime>,
-    /// Whether the agent has lost the ability to watch pods, so that the known pods may be out of date.
-    pub(crate) are_pods_stale: bool,
+    /// Whether the known pods are up to date.
+    pub(crate) pod_contact: PodContact,
 }
 
 /// What the compiler reads; `previous` is the last result. It reads only the objects that changed.
@@ -163,7 +164,15 @@ pub(super) fn objects(observed: &Observed, previous: &[GatewayConfig]) -> Object
         gateway_api,
         gateway_api_releases: releases(observed),
         lost_since,
-        are_pods_stale: observed.watches().any(|(watch, watched)| *watch == Watch::Pods && watched.lost.is_some()),
+        pod_contact: pod_contact(observed),
+    }
+}
+
+fn pod_contact(observed: &Observed) -> PodContact {
+    match observed.watches().find(|(watch, _)| **watch == Watch::Pods).and_then(|(_, watched)| watched.lost.as_ref()) {
+        None => PodContact::Watching,
+        Some((since, loss)) if loss.forbidden => PodContact::ForbiddenSince(*since),
+        Some((since, _)) => PodContact::LostSince(*since),
     }
 }
 

@@ -115,7 +115,7 @@ fn start(watch: &Watch, version: &str, client: &Client, reports: Reports) -> Opt
         }
         Watch::Pods => {
             let read = |pod: Pod| Ok(PodRecord::read(pod).map(Content::Pod));
-            telemetry::spawn(follow(Api::all(owned), config, reports, at_once(read)))
+            telemetry::spawn(follow::follow_with(follow::POD_BACKOFF, Api::all(owned), config, reports, at_once(read)))
         }
         Watch::Manifests(Kind::Service) => {
             telemetry::spawn(follow(Api::all(owned), not_ours, reports, at_once(read::service)))

@@ -21,6 +21,7 @@ impl Pod {
             host_network: spec.is_some_and(|spec| spec.host_network == Some(true)),
             created_at: pod.metadata.creation_timestamp.as_ref().map_or(0, |time| time.0.as_second()),
             is_terminating: pod.metadata.deletion_timestamp.is_some(),
+            is_of_job: pod.metadata.owner_references.iter().flatten().any(|owner| owner.kind == "Job"),
             meshed: has_sidecar || is_gateway,
             proxy_config: proxy_config.filter(|_| is_gateway).cloned(),
             node: spec.and_then(|spec| spec.node_name.clone()),

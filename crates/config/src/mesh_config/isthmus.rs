@@ -6,8 +6,9 @@ use serde_json::Value;
 use super::field_reader::FieldReader;
 use super::settings::MeshConfig;
 
-pub(super) const FIELDS: [&str; 12] = [
+pub(super) const FIELDS: [&str; 13] = [
     "unmeshedClients",
+    "unmeshedClientsWithoutApiServer",
     "unmeshedServers",
     "clustersetEndpoints",
     "network",
@@ -31,6 +32,9 @@ pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &
         let path = format!("{path}.{name}");
         match name.as_str() {
             "unmeshedClients" => config.unmeshed_clients = is_on(value, ["allow", "deny"], &path, reader),
+            "unmeshedClientsWithoutApiServer" => {
+                config.remembers_pods = is_on(value, ["remember", "forget"], &path, reader);
+            }
             "unmeshedServers" => config.unmeshed_servers = is_on(value, ["allow", "deny"], &path, reader),
             "externalHosts" => config.external_hosts = super::external_hosts::read(value, &path, reader),
             "clustersetEndpoints" => config.exported_only = !is_on(value, ["all", "exported"], &path, reader),

@@ -49,6 +49,8 @@ pub struct MeshConfig {
     pub trusted_proxy_namespaces: BTreeSet<String>,
     /// `isthmus.unmeshedClients`: allowed where no ClusterTrafficPolicy says.
     pub unmeshed_clients: bool,
+    /// `isthmus.unmeshedClientsWithoutApiServer` is `remember`, the default.
+    pub remembers_pods: bool,
     /// `isthmus.unmeshedServers`: allowed where the ServiceExport does not say.
     pub unmeshed_servers: bool,
     /// `isthmus.externalHosts`: the hosts that each namespace may export.
@@ -96,6 +98,7 @@ impl Default for MeshConfig {
             mirrors_keep_host: false,
             trusted_proxy_namespaces: BTreeSet::new(),
             unmeshed_clients: false,
+            remembers_pods: true,
             unmeshed_servers: false,
             external_hosts: ExternalHosts::new(),
             exported_only: true,

@@ -5,6 +5,7 @@
 //! another pod may have the address.
 
 use std::net::IpAddr;
+use std::time::Duration;
 
 use mesh::model::{ClientLookup, ClientPod, SYSTEM_NAMESPACE, SpiffeId, TrustDomain, Unidentified};
 
@@ -14,6 +15,29 @@ use crate::inventory::Pod;
 /// How long after its creation a pod without an address counts as starting, in seconds. This leaves time to pull an
 /// image. An older pod is probably stuck, and must not make every unknown client wait longer.
 const START_SECONDS_MAX: i64 = 300;
+
+/// How long pods are still named without the API server. An upgrade of a control plane takes a few minutes.
+const MEMORY_MAX: Duration = Duration::from_mins(15);
+
+/// As [`client_pod`], for an agent that lost contact with the API server `lost_for` ago.
+///
+/// No pod is scheduled without an API server, so a pod that was running keeps its address unless it was about to end.
+pub fn remembered_client_pod(
+    local: &LocalCluster,
+    trust_domain: &TrustDomain,
+    address: IpAddr,
+    lost_for: Duration,
+) -> ClientLookup {
+    let may_have_ended = |key| local.pods.get(key).is_some_and(|pod| pod.is_terminating || pod.is_of_job);
+    let newest = local.pod_addresses.pods_at(address).next();
+    if lost_for > MEMORY_MAX || newest.is_some_and(may_have_ended) {
+        return Err(Unidentified::StalePods);
+    }
+
+    // The time only tells two reasons apart that both become `StalePods`.
+    client_pod(local, trust_domain, address, 0)
+        .map_err(|why| if why.is_temporary() { Unidentified::StalePods } else { why })
+}
 
 /// Returns the unmeshed pod that has an address, or the reason why no pod can be identified. `now` is in Unix seconds.
 pub fn client_pod(local: &LocalCluster, trust_domain: &TrustDomain, address: IpAddr, now: i64) -> ClientLookup {
@@ -77,6 +101,7 @@ mod tests {
                 service_account: "worker".to_owned(),
                 addresses: Vec::from_iter((!words.contains(&"starting")).then_some(ADDRESS)),
                 is_terminating: words.contains(&"terminating"),
+                is_of_job: words.contains(&"job"),
                 host_network: words.contains(&"host"),
                 meshed: words.contains(&"meshed"),
                 node: Some(if words.contains(&"elsewhere") { "two" } else { "one" }.to_owned()),
@@ -93,9 +118,33 @@ mod tests {
     }
 
     fn look_up_at(descriptions: &[&str], now: i64) -> ClientLookup {
+        client_pod(&cluster(descriptions), &TrustDomain::new("east.demo").unwrap(), ADDRESS, now)
+    }
+
+    fn cluster(descriptions: &[&str]) -> LocalCluster {
         let pods = pods(descriptions);
-        let local = LocalCluster { pod_addresses: PodAddresses::of(&pods), pods, ..LocalCluster::default() };
-        client_pod(&local, &TrustDomain::new("east.demo").unwrap(), ADDRESS, now)
+        LocalCluster { pod_addresses: PodAddresses::of(&pods), pods, ..LocalCluster::default() }
+    }
+
+    #[test]
+    fn without_the_api_server_only_pods_that_keep_running_are_named_and_not_for_ever() {
+        let second = Duration::from_secs(1);
+        let cases: [(&[&str], _, _); 9] = [
+            (&["shop/a"], MEMORY_MAX, Ok("a")),
+            (&["shop/a"], MEMORY_MAX + second, Err(Unidentified::StalePods)),
+            (&["shop/a job"], second, Err(Unidentified::StalePods)),
+            (&["shop/a terminating"], second, Err(Unidentified::StalePods)),
+            (&["shop/a terminating", "shop/b"], second, Ok("b")),
+            (&["shop/a", "evil/b"], second, Err(Unidentified::StalePods)),
+            (&["shop/a starting"], second, Err(Unidentified::StalePods)),
+            (&[], second, Err(Unidentified::StalePods)),
+            (&["shop/a host"], second, Err(Unidentified::NodeAddress)),
+        ];
+        for (pods, lost_for, expected) in cases {
+            let found =
+                remembered_client_pod(&cluster(pods), &TrustDomain::new("east.demo").unwrap(), ADDRESS, lost_for);
+            assert_eq!(found.map(|pod| pod.name), expected.map(str::to_owned), "{pods:?} after {lost_for:?}");
+        }
     }
 
     #[test]

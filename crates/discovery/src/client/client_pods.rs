@@ -9,13 +9,10 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::client_pods::LookUpRequest;
-use api::client_pods::client_pods_client::ClientPodsClient;
 use mesh::model::{ClientLookup, Unidentified};
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, timeout, timeout_at};
-use tonic::transport::Channel;
 
 /// Maximum number of addresses in one call to the agent.
 pub const ADDRESSES_PER_LOOKUP: usize = 256;
@@ -90,21 +87,6 @@ async fn make_calls<F: Future<Output = Vec<ClientLookup>>>(
             for answer in answers {
                 let _has_given_up = answer.send(lookup.clone());
             }
-        }
-    }
-}
-
-/// Makes one call to the agent on the current connection. Returns no answers if there is no connection, or if the call
-/// fails.
-pub(super) async fn call_agent(channel: Option<Channel>, addresses: Vec<IpAddr>) -> Vec<ClientLookup> {
-    let Some(channel) = channel else { return Vec::new() };
-    let request = LookUpRequest { addresses: addresses.iter().map(IpAddr::to_string).collect() };
-
-    match ClientPodsClient::new(channel).look_up(request).await {
-        Ok(response) => response.into_inner().answers.into_iter().map(Into::into).collect(),
-        Err(status) => {
-            tracing::debug!(%status, "a lookup of client pods failed");
-            Vec::new()
         }
     }
 }

@@ -36,7 +36,7 @@ pub enum Unidentified {
     MeshedPod,
     /// The pod is in `isthmus-system`, whose identities have special rights.
     SystemPod,
-    /// The agent has lost contact with the API server, so its list of pods may be out of date.
+    /// The agent has lost contact with the API server, and the address may have changed hands since.
     StalePods,
     /// The agent did not answer.
     NoAgent,
