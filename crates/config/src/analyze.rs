@@ -25,6 +25,7 @@ mod hosts;
 mod http_only_rules;
 mod identities;
 mod istio_differences;
+mod kubernetes;
 mod members;
 pub mod migration;
 mod moved_calls;
@@ -44,6 +45,7 @@ pub use clusters::{ClusterManifests, analyze_mesh, check_key_pairs, imports, nam
 
 pub use effect::{beside_rejected, not_in_effect, rejected, substituted};
 pub use excerpt::Gaps;
+pub use kubernetes::Kubernetes;
 pub use members::Members;
 
 #[cfg(test)]

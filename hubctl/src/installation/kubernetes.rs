@@ -17,7 +17,7 @@ use admin_api::agent::{GetExports, GetImports, GetMesh};
 use admin_api::gateway::GetView;
 use admin_api::view::MeshIdentity;
 use anyhow::{Context as _, Result};
-use config::analyze::ClusterManifests;
+use config::analyze::{ClusterManifests, Kubernetes};
 use federation_crds::Manifest;
 use futures_util::future::join_all;
 use k8s_openapi::api::core::v1::Pod;
@@ -28,8 +28,9 @@ use mesh::CollectTree as _;
 use mesh::model::{ClusterName, MeshId, MeshInfo, TrustDomain};
 
 use super::model::{Cluster, Import};
-use crate::kubernetes::client;
+use crate::kubernetes::{client, cluster_dns};
 use crate::manifests;
+use crate::output::note;
 
 /// Timeout of a request to an agent or gateway.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
@@ -137,9 +138,22 @@ pub(super) async fn manifests(
         let context = || format!("the objects of {} cannot be read", cluster.name);
         let mut objects = Box::pin(objects::read_all(client)).await.with_context(context)?;
         Box::pin(objects::add_secrets(client, &mut objects)).await.with_context(context)?;
-        all.push(described(objects, mesh_info(cluster)?, newer));
+
+        let read = described(objects, mesh_info(cluster)?, newer);
+        let unforwarded_zones = Box::pin(unforwarded_zones(client, &read)).await;
+        all.push(ClusterManifests { kubernetes: Some(Kubernetes { unforwarded_zones }), ..read });
     }
     Ok(all)
+}
+
+/// The zones of aliases that the cluster's DNS does not forward. Whoever may not read `kube-system` still gets the other
+/// findings.
+async fn unforwarded_zones(client: &Client, cluster: &ClusterManifests) -> BTreeSet<String> {
+    cluster_dns::unforwarded(client, cluster.zones_of_aliases()).await.unwrap_or_else(|error| {
+        let name = &cluster.mesh.cluster;
+        note(&format!("warning: not analyzed: whether the ExternalName Services of {name} resolve: {error:#}"));
+        BTreeSet::new()
+    })
 }
 
 /// What the agent of one cluster reads, and whether the operator could read all its Secrets too.
@@ -179,6 +193,7 @@ fn described(objects: objects::Objects, mesh: MeshInfo, newer: &[Manifest]) -> C
         gaps: Default::default(),
         found: Vec::new(),
         members: Default::default(),
+        kubernetes: Some(Kubernetes::default()),
     };
     findings.extend(gateways.outages(&cluster.gateways()));
     cluster.with_found(findings, newer)

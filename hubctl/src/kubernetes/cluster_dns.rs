@@ -5,6 +5,7 @@ mod coredns;
 mod corefile;
 mod forwarding;
 mod openshift;
+mod served;
 mod stub_domains;
 
 use std::time::Duration;
@@ -27,6 +28,7 @@ use crate::output::note;
 use forwarding::Forwarding;
 
 pub(crate) use corefile::CorefileError;
+pub(crate) use served::unforwarded;
 
 /// Interval between polls of the cluster's DNS.
 const INTERVAL: Duration = Duration::from_secs(2);

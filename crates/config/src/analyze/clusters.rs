@@ -12,8 +12,10 @@ use super::credentials;
 use super::excerpt::{self, Gaps};
 use super::exported_routing::Hashing;
 use super::findings::Findings;
+use super::kubernetes::{self, Kubernetes};
 use super::members::{KnownNames, Members};
 use super::moved_calls::SharedServices;
+use crate::compile::configured::Configured;
 use crate::finding::Finding;
 use crate::finding::codes;
 use crate::inventory::{Configuration, Inventory};
@@ -39,6 +41,8 @@ pub struct ClusterManifests {
     pub found: Vec<Finding>,
     /// The members that are known in addition to the analyzed clusters.
     pub members: Members,
+    /// Set if the objects were read from a Kubernetes API server.
+    pub kubernetes: Option<Kubernetes>,
 }
 
 impl ClusterManifests {
@@ -53,6 +57,7 @@ impl ClusterManifests {
             gaps: Gaps::default(),
             found: Vec::new(),
             members: Members::default(),
+            kubernetes: None,
         }
     }
 
@@ -60,7 +65,8 @@ impl ClusterManifests {
     pub fn of_files(mesh: MeshInfo, manifests: Vec<Manifest>, others: &[serde_json::Value]) -> Self {
         let (inventory, gaps) = excerpt::inventory(manifests, others);
         let local = crate::resolve::local::build(&inventory, &mesh.trust_domain);
-        Self { mesh, manifests: inventory.manifests, local, gaps, found: Vec::new(), members: Members::default() }
+        let manifests = inventory.manifests;
+        Self { mesh, manifests, local, gaps, found: Vec::new(), members: Members::default(), kubernetes: None }
     }
 
     /// Keeps what was found of stored objects, unless one of `newer` replaces the object.
@@ -90,12 +96,43 @@ impl ClusterManifests {
         }
     }
 
-    /// Checks the Services against imports from members whose manifests are not known, such as machines.
+    /// Checks the Services and namespaces against imports from members whose manifests are not known, such as machines.
     pub fn check_imports<'a>(&mut self, imports: impl IntoIterator<Item = &'a ServiceName>) {
         let store = self.store();
+        let imports = Vec::from_iter(imports);
+
         let mut found = Findings::default();
-        imports.into_iter().for_each(|import| super::namesakes::check(&store, import, &mut found));
+        imports.iter().for_each(|import| super::namesakes::check(&store, import, &mut found));
+        if self.kubernetes.is_some() {
+            kubernetes::check_namespaces(&self.manifests, imports, &mut found);
+        }
         self.found.extend(found.0);
+    }
+
+    /// The zones that the cluster's DNS must forward to the DNS shim, because Services of type ExternalName point there.
+    pub fn zones_of_aliases(&self) -> BTreeSet<String> {
+        kubernetes::aliases(&self.manifests, &self.local).map(|(_, zone)| zone).collect_tree()
+    }
+
+    /// The findings that it has because it is a Kubernetes cluster.
+    fn findings_on_kubernetes(&self, clusters: &[Self], configured: &Configured) -> Vec<Finding> {
+        let Some(cluster) = &self.kubernetes else { return Vec::new() };
+        let own = &self.mesh.cluster;
+
+        // The DNS shim answers for a headless import with its pods, which needs no object in the namespace.
+        let imports = clusters.iter().filter(|other| other.mesh.cluster != *own).flat_map(|other| {
+            let is_imported = |name: &ServiceName| {
+                let rules = configured.services.get(name).and_then(|config| config.clusters.as_ref());
+                rules.is_none_or(|rules| rules.imports_from(&other.mesh.cluster))
+            };
+            other.exported_to(own).filter(move |(name, service)| !service.headless && is_imported(name))
+        });
+
+        let mut found = Findings::default();
+        kubernetes::check_namespaces(&self.manifests, imports.map(|(name, _)| name), &mut found);
+        kubernetes::check_headless(&self.local, &mut found);
+        kubernetes::check_aliases(&self.manifests, &self.local, cluster, &mut found);
+        found.0
     }
 
     /// The Gateways of both APIs that are meant for Isthmus, and their ListenerSets, each with its pods as `<namespace>/<name>`.
@@ -171,7 +208,8 @@ pub fn analyze_mesh(clusters: &[ClusterManifests]) -> BTreeMap<ClusterName, Vec<
         let input = Input { manifests, local, mesh, imported: &imports(clusters, &mesh.cluster) };
         let analyzer = Analyzer::of(&input, gaps).with_members(Arc::new(cluster.members_among(clusters)));
         let configured = analyzer.configured();
-        (analyzer.excused_findings(), Hashing::of(&input, configured), SharedServices::of(&input, configured))
+        let findings = [analyzer.excused_findings(), cluster.findings_on_kubernetes(clusters, configured)].concat();
+        (findings, Hashing::of(&input, configured), SharedServices::of(&input, configured))
     };
     let (findings, hashing, shared): (Vec<_>, Vec<_>, Vec<_>) = clusters.iter().map(check).collect();
 

@@ -3,6 +3,7 @@
 mod export_limits;
 mod files;
 mod istio_differences;
+mod kubernetes;
 mod members;
 mod moved_calls;
 mod namesakes;

@@ -194,6 +194,14 @@ codes! {
     EFFECT_OF_MISTAKE = "ISM0037", "EffectOfRejectedObject", Warning:
         "A rejected restriction denies traffic unless it has a last valid version, or a valid object applies although \
          another object in its file is rejected.";
+    IMPORT_WITHOUT_NAMESPACE = "ISM0038", "ImportWithoutNamespace", Warning:
+        "Another member exports services of a namespace that this Kubernetes cluster does not have, so their clusterset \
+         names do not resolve here.";
+    GLOBAL_HEADLESS = "ISM0039", "GlobalServiceIsHeadless", Warning:
+        "A global Service on Kubernetes is headless, so its name resolves only to the pods of its own cluster.";
+    ALIAS_NOT_FORWARDED = "ISM0040", "AliasNotForwarded", Warning:
+        "An ExternalName Service on Kubernetes points to a clusterset name or to one of the `hostNames`, but the \
+         cluster's DNS does not forward that name to the DNS shim.";
     NOT_COMPILED = "ISM0099", "NotCompiled", Error:
         "Part of an object could not be compiled into proxy configuration and has no effect. This is a bug in \
          the validator; please report it.";

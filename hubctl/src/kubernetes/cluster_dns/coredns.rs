@@ -34,6 +34,13 @@ pub(super) async fn corefile(client: &Client) -> Result<Option<String>> {
     Ok(read(client).await?.as_ref().map(corefile_of).map(str::to_owned))
 }
 
+/// The Corefile, followed by the files with server blocks that it imports.
+pub(super) async fn with_imports(client: &Client, corefile: String) -> Result<Vec<String>> {
+    let custom = if corefile::imports_servers(&corefile) { read_custom(client).await? } else { BTreeMap::new() };
+    let imported = custom.into_iter().filter(|(key, _)| key.ends_with(".server")).map(|(_, text)| text);
+    Ok(std::iter::once(corefile).chain(imported).collect())
+}
+
 /// Points the zones at the shim.
 pub(super) async fn forward(client: &Client, forwarding: Forwarding<'_>) -> Result<()> {
     let shim = forwarding.shim;

@@ -93,7 +93,7 @@ fn check_zones(corefile: &str, forwarding: Forwarding<'_>) -> Result<(), Corefil
 }
 
 /// The line of a server block for exactly this zone, from 1.
-fn serves_zone(corefile: &str, wanted: &str) -> Option<usize> {
+pub(super) fn serves_zone(corefile: &str, wanted: &str) -> Option<usize> {
     let zone = |word: &str| {
         let name = word.trim_end_matches(',').trim_start_matches("dns://");
         name.split(':').next().unwrap_or_default().trim_end_matches('.').eq_ignore_ascii_case(wanted)

@@ -29,6 +29,14 @@ pub(super) async fn is_used(client: &Client) -> Result<bool> {
     Ok(read(client).await?.is_some())
 }
 
+/// The zones of all entries in `spec.servers`.
+pub(super) async fn zones(client: &Client) -> Result<Vec<String>> {
+    let Some(object) = read(client).await? else { return Ok(Vec::new()) };
+    let servers = object.data["spec"]["servers"].as_array().into_iter().flatten();
+    let zones = servers.flat_map(|server| server["zones"].as_array().into_iter().flatten());
+    Ok(zones.filter_map(Value::as_str).map(str::to_owned).collect())
+}
+
 /// Points the zones at the shim, or with `None` removes our entry. Returns whether anything changed.
 pub(super) async fn set(client: &Client, forwarding: Option<Forwarding<'_>>) -> Result<bool> {
     let Some(object) = read(client).await? else { return Ok(false) };

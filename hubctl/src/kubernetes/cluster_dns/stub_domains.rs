@@ -26,6 +26,12 @@ pub(super) async fn is_used(client: &Client) -> Result<bool> {
     Ok(kube_dns.map_err(explain)?.is_some() || cache.map_err(explain)?.is_some())
 }
 
+/// The zones that have an entry.
+pub(super) async fn zones(client: &Client) -> Result<Vec<String>> {
+    let map = Api::<ConfigMap>::namespaced(client.clone(), NAMESPACE).get_opt(NAME).await.map_err(explain)?;
+    Ok(entries(&map.unwrap_or_default())?.into_keys().collect())
+}
+
 /// Points the zones at the shim, or with `None` removes our entries. Returns whether anything changed.
 pub(super) async fn set(client: &Client, forwarding: Option<Forwarding<'_>>) -> Result<bool> {
     let api = Api::<ConfigMap>::namespaced(client.clone(), NAMESPACE);
@@ -43,18 +49,26 @@ pub(super) async fn set(client: &Client, forwarding: Option<Forwarding<'_>>) -> 
     written.map(|_| true).map_err(explain)
 }
 
+fn field() -> String {
+    format!("{KEY} of the ConfigMap {NAMESPACE}/{NAME}")
+}
+
+/// The name servers of each zone.
+fn entries(map: &ConfigMap) -> Result<BTreeMap<String, Vec<String>>> {
+    let text = map.data.as_ref().and_then(|data| data.get(KEY)).filter(|text| !text.trim().is_empty());
+    let zones = text.map(|text| serde_json::from_str(text)).transpose();
+    let invalid =
+        |error| Hint::error(format!("{} is invalid: {error}", field()), "it must be JSON from zones to addresses");
+    Ok(zones.map_err(invalid)?.unwrap_or_default())
+}
+
 fn edited(mut map: ConfigMap, forwarding: Option<Forwarding<'_>>) -> Result<ConfigMap> {
     let ours = map.annotations().get(OWNED).cloned();
     if forwarding.is_none() && ours.is_none() {
         return Ok(map);
     }
 
-    let field = format!("{KEY} of the ConfigMap {NAMESPACE}/{NAME}");
-    let text = map.data.as_ref().and_then(|data| data.get(KEY)).filter(|text| !text.trim().is_empty());
-    let zones = text.map(|text| serde_json::from_str::<BTreeMap<String, Vec<String>>>(text)).transpose();
-    let invalid =
-        |error| Hint::error(format!("{field} is invalid: {error}"), "it must be JSON from zones to addresses");
-    let mut zones = zones.map_err(invalid)?.unwrap_or_default();
+    let mut zones = entries(&map)?;
     for zone in ours.iter().flat_map(|ours| ours.split(',')) {
         zones.remove(zone);
     }
@@ -63,7 +77,7 @@ fn edited(mut map: ConfigMap, forwarding: Option<Forwarding<'_>>) -> Result<Conf
         for zone in forwarding.zones() {
             if zones.insert(zone.to_owned(), vec![shim.to_owned()]).is_some_and(|servers| servers != [shim]) {
                 let hint = format!("remove that entry if nothing else needs it, or point it at {shim}");
-                return Err(Hint::error(format!("{field} already has {zone}"), hint));
+                return Err(Hint::error(format!("{} already has {zone}", field()), hint));
             }
         }
         map.annotations_mut().insert(OWNED.to_owned(), forwarding.zones().join(","));

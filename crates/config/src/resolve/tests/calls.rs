@@ -189,6 +189,7 @@ fn analyzed(host: &str, port: u16, others: &[String]) -> (bool, Vec<String>) {
         gaps,
         found: Vec::new(),
         members: Default::default(),
+        kubernetes: None,
     };
     let findings = crate::analyze::analyze_mesh(&[cluster]).into_values().flatten();
     let findings = findings.filter(|it| it.path.ends_with("provider.name") || it.path.ends_with("jwksUri"));

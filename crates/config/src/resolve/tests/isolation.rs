@@ -304,6 +304,7 @@ fn no_object_makes_compilation_fail_for_others() {
             gaps: Default::default(),
             found: Vec::new(),
             members: Default::default(),
+            kubernetes: None,
         };
         let findings = crate::analyze::analyze_mesh(&[cluster]).into_values().flatten();
         assert_eq!(findings.filter(|it| it.code.0 == "ISM0099" && it.object.namespace == "bank").count(), 0);
