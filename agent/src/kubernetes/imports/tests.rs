@@ -52,7 +52,8 @@ fn export(name: &str, ports: Vec<ServicePort>) -> ClusterExport {
 fn reviews(exports: &[ClusterExport]) -> ClustersetService {
     let merged = merge_exports(exports).expect("an export");
     let import = |export: &ClusterExport| Import {
-        serial: 1, tls_ports: Default::default(),
+        serial: 1,
+        tls_ports: Default::default(),
         routes: Vec::new(),
         ports: export.ports.clone(),
         pods: vec![],
