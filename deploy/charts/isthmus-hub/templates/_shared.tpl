@@ -70,15 +70,18 @@ values.
 {{- $targets := get $annotations "service.beta.kubernetes.io/aws-load-balancer-nlb-target-type" }}
 {{- $hasPodTargets := or (eq $targets "ip") (eq (get $annotations "service.beta.kubernetes.io/aws-load-balancer-type") "nlb-ip") }}
 {{- if eq (toString .spec.loadBalancerClass) "eks.amazonaws.com/nlb" }}{{ $hasPodTargets = ne $targets "instance" }}{{ end }}
+{{- $neg := get $annotations "cloud.google.com/neg" | default "{}" | fromJson | default dict }}
+{{- $hasEndpointGroups := or (eq (toJson $neg.ingress) "true") (and (kindIs "map" $neg.exposed_ports) $neg.exposed_ports) }}
+{{- $isLoadBalancer := eq (toString .spec.type) "LoadBalancer" }}
 {{- if hasKey $annotations "rollout.isthmus.dev/registration-seconds" }}
   {{- $text := get $annotations "rollout.isthmus.dev/registration-seconds" }}
   {{- if or (not (regexMatch "^[0-9]{1,3}$" $text)) (gt (atoi $text) 300) }}
     {{- fail (printf "Service %s: the annotation rollout.isthmus.dev/registration-seconds has the invalid value %q\nhint: use a number from 0 to 300" .metadata.name $text) }}
   {{- end }}
   {{- $text }}
-{{- else if ne (toString .spec.type) "LoadBalancer" }}0
-{{- else if $hasPodTargets }}180
-{{- else if eq (toString .spec.externalTrafficPolicy) "Local" }}30
+{{- else if and $isLoadBalancer $hasPodTargets }}180
+{{- else if $hasEndpointGroups }}60
+{{- else if and $isLoadBalancer (eq (toString .spec.externalTrafficPolicy) "Local") }}30
 {{- else }}0
 {{- end }}
 {{- end }}

@@ -173,6 +173,11 @@ fn the_chart_of_a_member_has_the_objects_of_hubctl() {
     }
     join.trust_domain = "east.example".parse().ok();
     assert_same_member(member.clone(), Some(join));
+    for neg in [r#"{"ingress": true}"#, r#"{"exposed_ports": {"80": {}}}"#, r#"{"ingress": false}"#, "{"] {
+        member.profile.edge_gateways[0].service_annotations =
+            [("cloud.google.com/neg".to_owned(), neg.to_owned())].into();
+        assert_same_member(member.clone(), None);
+    }
     member.settings.gateway_service.load_balancer_class = Some("eks.amazonaws.com/nlb".to_owned());
     member.profile.edge_gateways.iter_mut().for_each(|gateway| gateway.service_annotations.clear());
     member.gateways = Gateways { outbound_only: true, ..Gateways::default() };
