@@ -3,10 +3,11 @@
 
 use std::time::{Duration, SystemTime};
 
+use backoff::retry_after;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use bytes::Bytes;
-use http::header::{CONTENT_TYPE, DATE, RETRY_AFTER};
+use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use mesh::model::CollectorProtocol;
 use percent_encoding::percent_decode;
@@ -95,16 +96,6 @@ fn http_failure(reply: &Reply, now: SystemTime) -> Failure {
     };
     let message = String::from_utf8_lossy(status.as_ref().map_or(&reply.body[..], |status| &status.message[..]));
     Failure::rejected(&format!("has status {}", reply.status.as_u16()), &message, retry)
-}
-
-/// `Retry-After` as seconds or as a date. A date is relative to the response's `Date`, because clocks differ.
-fn retry_after(headers: &HeaderMap, now: SystemTime) -> Option<Duration> {
-    let value = text(headers, &RETRY_AFTER)?.trim();
-    if !value.is_empty() && value.bytes().all(|byte| byte.is_ascii_digit()) {
-        return Some(Duration::from_secs(value.parse().unwrap_or(u64::MAX)));
-    }
-    let sent = text(headers, &DATE).and_then(|date| httpdate::parse_http_date(date).ok());
-    httpdate::parse_http_date(value).ok()?.duration_since(sent.unwrap_or(now)).ok()
 }
 
 fn text<'a>(headers: &'a HeaderMap, name: &HeaderName) -> Option<&'a str> {
