@@ -19,7 +19,7 @@ const RANGE_V6: Ipv6Net = Ipv6Net::new_assert(Ipv6Addr::new(0xfd49, 0x5354, 0x48
 const REMEMBERED_MAX: usize = 1024;
 
 /// Whether an address is in the ranges from which the hub and the agents allocate.
-pub(crate) fn is_in_clusterset_range(address: IpAddr) -> bool {
+pub fn is_in_clusterset_range(address: IpAddr) -> bool {
     match address.to_canonical() {
         IpAddr::V4(address) => RANGE_V4.contains(&address),
         IpAddr::V6(address) => RANGE_V6.contains(&address),

@@ -13,9 +13,6 @@ use crate::auto_addresses::AddressRange;
 /// Maximum number of addresses that gateways use for one host.
 const ADDRESSES_MAX: usize = 16;
 
-/// The first octets of the IPv4 addresses that the hub and the agents allocate to services and to other clusters' pods.
-const CLUSTERSET_OCTETS: [u8; 2] = [242, 243];
-
 /// The DNS answer for each exported host, by host name.
 pub type HostAnswers = BTreeMap<String, HostAnswer>;
 
@@ -116,6 +113,6 @@ impl Owners<'_> {
 /// Whether an address is in a range from which the mesh allocates. The rest of 240.0.0.0/4 can have real hosts, because
 /// Google Cloud allows subnets there.
 fn is_virtual(address: IpAddr) -> bool {
-    matches!(address, IpAddr::V4(address) if CLUSTERSET_OCTETS.contains(&address.octets()[0]))
+    mesh::model::is_in_clusterset_range(address)
         || [AddressRange::Entries, AddressRange::Services].iter().any(|range| range.contains(address))
 }

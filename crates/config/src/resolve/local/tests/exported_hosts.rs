@@ -126,6 +126,7 @@ fn one_address_inside_the_cluster_rejects_the_whole_answer() {
         ("240.241.255.254", AddressOwner::Service),
         ("242.0.0.1", AddressOwner::Service),
         ("243.0.0.1", AddressOwner::Service),
+        ("fd49:5354:484d::1", AddressOwner::Service),
         ("2001:2::f0f0:1", AddressOwner::Service),
         ("255.255.255.255", AddressOwner::Gateway),
         ("10.1.0.2", AddressOwner::Gateway),
