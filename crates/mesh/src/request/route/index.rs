@@ -9,7 +9,6 @@ use std::sync::{Arc, OnceLock};
 
 use super::clusters::ClusterDraw;
 use super::decision::CrossClusterRouting;
-use super::origination::LastHop;
 use super::tier::Tier;
 use crate::model::{BackendScope, Endpoint, Reason, Service, View};
 
@@ -95,7 +94,7 @@ pub(super) struct Variant {
     pub(super) udp: bool,
     pub(super) clusterset: bool,
     pub(super) has_backend_tls: bool,
-    pub(super) last_hop: LastHop,
+    pub(super) needs_tls: bool,
     pub(super) is_hashed: bool,
     pub(super) is_rollout: bool,
     /// See [`SplitDraw::variant`](super::splits::SplitDraw::variant).

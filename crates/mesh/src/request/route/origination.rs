@@ -5,26 +5,18 @@ use super::decision::RouteDecision;
 use super::entries::{self, NamedBy};
 use crate::model::Service;
 
-/// How a call may travel from the gateway of another cluster to a server without a sidecar.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum LastHop {
-    Any,
-    TlsOnly,
-}
-
-/// TLS is required if a rule of the client originates it: for the service, or for a host that `hostNames` leads to it.
-pub(super) fn last_hop(context: &Context<'_>, service: &Service, decision: &RouteDecision) -> LastHop {
+/// Whether a rule of the client originates TLS: for the service, or for a host that `hostNames` leads to it.
+pub(super) fn needs_tls(context: &Context<'_>, service: &Service, decision: &RouteDecision) -> bool {
     // No rule has ever originated TLS for a client without a sidecar, for which a gateway calls.
     if service.imports.is_empty() || context.workload().is_none() {
-        return LastHop::Any;
+        return false;
     }
 
     let host_names = context.view.mesh.iter().flat_map(|mesh| &mesh.host_names);
     let mut bypassed = host_names
         .filter(|(_, name)| **name == service.name)
         .filter_map(|(host, _)| entries::by_name(context, host, NamedBy::Rule));
-    let needs_tls = decision.policy.originates_tls() || bypassed.any(|it| originates_tls(context, it, decision.port));
-    if needs_tls { LastHop::TlsOnly } else { LastHop::Any }
+    decision.policy.originates_tls() || bypassed.any(|entry| originates_tls(context, entry, decision.port))
 }
 
 /// Whether a call to a port of a ServiceEntry would be encrypted. A route may lead it to another port, or to an egress

@@ -8,7 +8,7 @@ use super::clusters::{self, RemoteCandidates};
 use super::context::Context;
 use super::decision::RouteDecision;
 use super::locality::TargetCandidate;
-use super::origination::{LastHop, last_hop};
+use super::origination::needs_tls;
 use super::rollout::remote_labels;
 use super::splits::{SplitDraw, SplitGroups};
 use super::tier::Target;
@@ -29,7 +29,7 @@ pub(super) fn remote_groups<'a>(
     decision: &mut RouteDecision,
 ) -> RemoteCandidates<'a> {
     let view = context.view;
-    let last_hop = last_hop(context, service, decision);
+    let needs_tls = needs_tls(context, service, decision);
     let mut candidates = RemoteCandidates::default();
     if !service.imports.is_empty() && view.gateways.is_empty() {
         decision.reasons.push(Reason::NoGateway);
@@ -46,7 +46,7 @@ pub(super) fn remote_groups<'a>(
         let pinned = remote_labels(service, import, subset, decision);
         let wanted = &pinned.clone().unwrap_or_default();
         let mut groups: Vec<_> = group_candidates(cluster, service, import, wanted, decision.protocol).collect();
-        let would_leak = last_hop == LastHop::TlsOnly && !import.tls_ports.contains(&decision.port);
+        let would_leak = needs_tls && !import.tls_ports.contains(&decision.port);
         let is_unmeshed = |it: &mut TargetCandidate<'_>| matches!(it.target, Target::Remote { unmeshed: true, .. });
         let lacks_tls = would_leak && groups.extract_if(.., is_unmeshed).count() > 0;
 

@@ -9,7 +9,7 @@ use super::decision::RouteDecision;
 use super::index::{self, KeptTargets, Variant};
 use super::locality::TargetCandidate;
 use super::lookup::ResolvedService;
-use super::origination::last_hop;
+use super::origination::needs_tls;
 use super::remote::{remote_groups, remote_pod};
 use super::server_identity::keep_accepted;
 use super::splits::SplitDraw;
@@ -51,7 +51,7 @@ pub(super) fn tiers(
         udp: decision.protocol.is_udp(),
         clusterset: resolved.clusterset,
         has_backend_tls: resolved.tls.is_some(),
-        last_hop: last_hop(context, service, decision),
+        needs_tls: needs_tls(context, service, decision),
         is_hashed: decision.affinity.is_some(),
         is_rollout: decision.is_rollout,
         splits: splits.variant(service, decision),
