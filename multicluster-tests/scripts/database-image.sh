@@ -16,7 +16,9 @@ programs+=("$postgres"/lib/{plpgsql,dict_snowball,libpqwalreceiver}.so)
 mapfile -t libraries < <(ldd "${programs[@]}" | grep -o '/[^ ]* (' | tr -d ' (' | sort -u)
 cp --recursive --dereference --parents "${programs[@]}" "${libraries[@]}" "/usr/share/postgresql/${postgres##*/}" "$root"
 mkdir -p "$root"/{etc,usr/share/zoneinfo}
+# The loader finds libraries outside its own directories, such as those of a newer GCC, only through its cache.
+cp /etc/ld.so.cache "$root/etc"
 mkdir -m 1777 "$root/tmp"
-echo 'postgres:x:1000:1000::/tmp:/bin/sh' >"$root/etc/passwd"
+printf '%s\n' root:x:0:0::/:/bin/sh postgres:x:1000:1000::/tmp:/bin/sh >"$root/etc/passwd"
 chmod -R a+rX "$root"
 tar --create --directory "$root" . | docker import --change "ENV PATH=$postgres/bin:/usr/bin:/bin" - "$tag"

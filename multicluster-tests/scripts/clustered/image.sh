@@ -25,6 +25,8 @@ find -L "${files[@]}" "${libraries[@]}" -type f -not -path '*/__pycache__/*' -no
   sort -u | tar --create --dereference --hard-dereference --files-from - 2>/dev/null | tar --extract --directory "$root"
 cp --recursive multicluster-tests/scripts/clustered "$root/scripts"
 mkdir -p "$root/etc"
+# The loader finds libraries outside its own directories only through its cache.
+cp /etc/ld.so.cache "$root/etc"
 mkdir -m 1777 "$root/tmp"
 echo 'root:x:0:0::/tmp:/bin/sh' >"$root/etc/passwd"
 
