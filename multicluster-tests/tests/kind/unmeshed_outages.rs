@@ -9,7 +9,7 @@ use crate::unmeshed::{DENIED, QUERY, Tutorial};
 
 /// As in an upgrade of a cluster with one control plane.
 const OUTAGE: Duration = Duration::from_mins(3);
-const PGBENCH: &str = "pgbench -h orders.db.example.test -U postgres";
+const PGBENCH: &str = "pgbench -h orders.db.example.test -U postgres postgres";
 const PROCESSED: &str = "number of transactions actually processed: ";
 
 /// Starts a pod that repeats a command. The pod does not need its API server for that.

@@ -4,6 +4,7 @@ use federation_crds::{Kind, Manifest};
 
 use super::findings::Findings;
 use super::subsets;
+use crate::compile::istio::traffic::listed_host_names;
 use crate::finding::codes;
 use crate::object::key;
 use crate::resolve::Resolved;
@@ -25,20 +26,18 @@ pub(super) fn destination_rule(resolved: &Resolved<'_>, manifest: &Manifest, fin
         return;
     }
     if let Err(missing) = resolved.hosts.lookup(host, manifest.namespace())
-        && !is_exported_host(resolved, host, manifest.namespace())
+        && !is_served_by_gateways(resolved, &normal(host), manifest.namespace())
     {
         let message = format!("host {host:?} not found");
         findings.add_for(manifest, codes::OBJECT_WITHOUT_EFFECT, "spec.host", message, missing.hint());
     }
 }
 
-/// Whether the gateways apply a rule of `namespace` for this name when they connect to an exported host.
-fn is_exported_host(resolved: &Resolved<'_>, host: &str, namespace: &str) -> bool {
+/// Whether a rule of `namespace` is for a host that this cluster exports, or that `hostNames` leads to another cluster.
+fn is_served_by_gateways(resolved: &Resolved<'_>, host: &str, namespace: &str) -> bool {
     let is_root = namespace == resolved.mesh_config.root_namespace;
-    resolved.services().iter().any(|(name, service)| {
-        let has_host = service.external_name.as_deref().is_some_and(|it| normal(it) == normal(host));
-        service.is_exported && has_host && (is_root || name.namespace().as_str() == namespace)
-    })
+    resolved.exporters_of(host).any(|service| is_root || service.namespace().as_str() == namespace)
+        || listed_host_names(resolved).any(|(_, listed)| listed.name == host)
 }
 
 /// Checks one VirtualService.

@@ -167,7 +167,8 @@ codes! {
     IMPORTS_WIDENED = "ISM0027", "ImportsWidened", Warning:
         "A ClusterTrafficPolicy imports from a cluster that the policy of its namespace or of the whole cluster excludes.";
     EXPORT_NOT_CALLABLE = "ISM0028", "ExportNotCallable", Warning:
-        "Other clusters cannot call an exported Service or its UDP ports, because its pods have no sidecar.";
+        "Other clusters cannot call an exported Service or its UDP ports, because its pods have no sidecar, or because \
+         gateways cannot use the certificates in the DestinationRule of its host.";
     MOVED_CALLS_DENIED = "ISM0029", "MovedCallsDenied", Warning:
         "Another cluster allows its own callers to call a service, but this AuthorizationPolicy denies the same calls \
          when failover, spillover or an evacuation moves them to this cluster.";

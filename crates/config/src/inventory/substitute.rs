@@ -39,6 +39,7 @@ impl Substitute {
             Kind::Sidecar => traffic::of_sidecar(rejected)?,
             Kind::ClusterTrafficPolicy => traffic::of_cluster_policy(rejected)?,
             Kind::BackendTlsPolicy => traffic::of_backend_tls(rejected)?,
+            Kind::DestinationRule => traffic::of_destination_rule(rejected)?,
             Kind::RateLimitPolicy => rate_limits::of_policy(rejected),
             Kind::ConfigMap => mesh_config::of_config_map(rejected)?,
             _ => return None,

@@ -26,6 +26,7 @@ const RESTRICTING: &[&[&str]] = &[
     &["defaultConfig", "gatewayTopology"],
     &["defaultConfig", "gatewayTopology", "numTrustedProxies"],
     &["defaultConfig", "gatewayTopology", "proxyProtocol"],
+    &["isthmus", "unmeshedClientsWithoutApiServer"],
 ];
 
 /// Fields with the keys that belong below them. These keys have other meanings elsewhere, so they are a slip only next to
@@ -147,6 +148,7 @@ impl Key<'_> {
     fn misspelled(&self) -> Option<Slip> {
         // A key may be closer to another field, as `inboundTrafficPolicy` is to itself.
         let others = super::fields::names().filter(|_| self.outer.is_empty());
+        let others = others.chain(super::isthmus::FIELDS.into_iter().filter(|_| self.outer == ["isthmus"]));
         let names = self.neighbours().filter_map(|place| place.last().copied()).chain(others);
         let meant = nearest(self.name, names).filter(|meant| *meant != self.name)?;
 

@@ -231,7 +231,15 @@ impl Store {
         Input::new(&self.graph, "outlines", &self.outlines)
     }
 
-    /// The same with all details. Whoever reads one runs again whenever one of its pods changes.
+    /// The local Services that export a host outside the cluster, given in lower case.
+    pub(crate) fn exporters_of(&self, host: &str) -> impl Iterator<Item = &ServiceName> {
+        let is_host = move |name: &str| name.trim_end_matches('.').eq_ignore_ascii_case(host);
+        let all = self.services().iter();
+        all.filter(move |(_, it)| it.is_exported && it.external_name.as_deref().is_some_and(is_host))
+            .map(|(name, _)| name)
+    }
+
+    /// The same as [`Self::services`], with all details. Whoever reads one runs again whenever one of its pods changes.
     pub(crate) fn services_with_endpoints(&self) -> Input<'_, ServiceName, LocalService> {
         Input::new(&self.graph, "services", &self.local.services)
     }

@@ -52,18 +52,16 @@ impl HostHop {
         endpoints: &[Endpoint],
     ) -> Option<Self> {
         let host = config.alias.as_ref()?.text();
-        let target_port = endpoints.first().and_then(|it| it.ports.get(&port.number)).copied();
+        let ports = endpoints.first().map(|it| &it.ports);
+        // A number that the Service leads elsewhere means that port of the Service.
+        let target_port =
+            ports.and_then(|all| all.get(&port.number).filter(|it| all.get(it).is_none_or(|to| to == *it)));
 
-        let of_service = config.rules_in(namespace).map(|rules| (rules, port.number));
-        let of_host = config
-            .host_rules
-            .iter()
-            .map(Arc::as_ref)
-            .flat_map(|rules| std::iter::once(port.number).chain(target_port).map(move |number| (rules, number)));
+        let all_rules = config.rules_in(namespace).into_iter().chain(config.host_rules.as_deref());
+        let numbers = || std::iter::once(port.number).chain(target_port.copied());
         // No rule takes away the TLS of another.
-        let chosen = of_service
-            .into_iter()
-            .chain(of_host)
+        let chosen = all_rules
+            .flat_map(|rules| numbers().map(move |number| (rules, number)))
             .min_by_key(|(rules, number)| (!rules.policy.of_port(*number).originates_tls(), rules.is_default()));
 
         let mut policy =
@@ -132,6 +130,7 @@ mod tests {
             (None, None, None),
             (Some(9080), None, Some("service")),
             (Some(9080), Some(9080), Some("service")),
+            (Some(443), None, Some("service")),
             (None, Some(9080), Some("host")),
             (None, Some(443), Some("host")),
             (Some(22), Some(9080), Some("host")),

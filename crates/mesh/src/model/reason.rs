@@ -156,6 +156,11 @@ pub enum Reason {
     },
     /// The client has no sidecar, and is not in `unmeshedClientsFrom` of the service's ClusterTrafficPolicy.
     UnlistedClient,
+    /// The gateways of a cluster originate TLS to the host that it exports.
+    TlsToHost {
+        /// The exporting cluster.
+        cluster: ClusterName,
+    },
     /// The identity of the client's pod is revoked.
     RevokedClient,
 }
@@ -216,6 +221,7 @@ impl fmt::Display for Reason {
                  isthmus.dev/unmeshed-clients: identify on the ServiceExport"
             ),
             Self::UnidentifiedClient { why } => write!(f, "the client is not identified: {why}"),
+            Self::TlsToHost { cluster } => write!(f, "the gateways of {cluster} originate TLS to the host"),
             Self::UnlistedClient => f.write_str("the client is not in unmeshedClientsFrom"),
             Self::RevokedClient => f.write_str("the client's identity is revoked"),
         }

@@ -7,7 +7,9 @@ use std::net::{IpAddr, SocketAddr};
 use serde::Serialize;
 
 use crate::model::MTLS_PORT;
-use crate::model::{ClusterName, Denial, Endpoint, GroupKey, Reason, ServiceName, SpiffeId, View, may_dial_as_pod};
+use crate::model::{
+    ClusterName, Denial, Endpoint, GroupKey, HostHop, Reason, ServiceName, SpiffeId, View, may_dial_as_pod,
+};
 
 /// A tunnel header, parsed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -162,7 +164,7 @@ fn destination_candidates(
     cluster.check_scope(&request.source, [&request.service].into_iter(), reasons)?;
     reasons.push(Reason::ExportAllows { cluster: peer.clone() });
 
-    service.port_over(request.port, request.udp).ok_or(Denial::UnknownPort)?;
+    let port = service.port_over(request.port, request.udp).ok_or(Denial::UnknownPort)?;
     if request.mode == TunnelMode::Unmeshed {
         if request.udp {
             reasons.push(Reason::Note { text: "UDP is forwarded to sidecars only".to_owned() });
@@ -173,7 +175,10 @@ fn destination_candidates(
             reasons.push(Reason::Note { text });
             return Err(Denial::Policy);
         }
-        reasons.push(Reason::Note { text: "the last hop is plain text: the pod has no sidecar".to_owned() });
+        let hop = HostHop::of(&service.config, service.name.namespace(), port, &service.endpoints);
+        if hop.is_none_or(|hop| hop.is_plain_text()) {
+            reasons.push(Reason::Note { text: "the last hop is plain text: the pod has no sidecar".to_owned() });
+        }
     }
 
     // All addresses of a pod lead to one server, but each address of an exported host may lead to a different one.

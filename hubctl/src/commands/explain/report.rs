@@ -34,11 +34,9 @@ pub(super) fn render(
     line("view", &view(decision.revision, *age_ms));
     line("decision", &describe_outcome(&decision.outcome));
 
-    let originates_tls =
-        decision.policy.as_ref().is_some_and(|it| matches!(it.tls, mesh::model::ClientTls::Originate(_)));
     for (number, tier) in decision.tiers().iter().enumerate() {
         text.push_str(&format!("  tier {}\n", number + 1));
-        text.extend(tier.targets.iter().map(|target| format!("    {}\n", describe_target(target, originates_tls))));
+        text.extend(tier.targets.iter().map(|target| format!("    {}\n", describe_target(target, &decision))));
     }
 
     text.push_str("because\n");
@@ -92,7 +90,8 @@ fn remote_clusters(decision: &Decision) -> Vec<&str> {
     clusters
 }
 
-fn describe_target(target: &Target, originates_tls: bool) -> String {
+fn describe_target(target: &Target, decision: &Decision) -> String {
+    let originates_tls = decision.policy.as_ref().is_some_and(|it| it.originates_tls());
     match target {
         Target::Local(LocalTarget { endpoint, address, expected: Some(identity), .. }) => {
             format!("{endpoint} at {address} in this cluster, expecting {identity}")
@@ -107,10 +106,15 @@ fn describe_target(target: &Target, originates_tls: bool) -> String {
             let labels = if labels.is_empty() { String::new() } else { format!(" ({})", labels.join(", ")) };
             let account = &group.service_account;
             let expected = expected.join(" or ");
-            let last = if *unmeshed {
-                "; no sidecar: a gateway in that cluster presents the identity, and the last hop is plain text"
-            } else {
-                ""
+            let has_tls = decision.reasons.iter().any(|reason| {
+                reason.name == "tls-to-host" && reason.fields.get("cluster").is_some_and(|it| it == cluster.as_str())
+            });
+            let last = match (unmeshed, has_tls) {
+                (false, _) => "",
+                (true, false) => {
+                    "; no sidecar: a gateway in that cluster presents the identity, and the last hop is plain text"
+                }
+                (true, true) => "; no sidecar: a gateway in that cluster presents the identity, and originates TLS",
             };
             let pod = pod.as_ref().map(|pod| format!("pod {pod} of ")).unwrap_or_default();
             format!("{cluster}: {pod}{account}{labels}, weight {weight}, expecting {expected}{last}")

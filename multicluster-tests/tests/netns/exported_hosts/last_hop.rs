@@ -55,6 +55,14 @@ async fn until_served(scenario: &Scenario, url: &str, expected: bool) {
     .await;
 }
 
+async fn until_explained(scenario: &Scenario, url: &str, expected: &str) {
+    eventually(&format!("explain says {expected:?}"), SOON, async || {
+        let (report, error) = texts(&scenario.hubctl(&["explain", "--from", "east/web", "--to", url]).await);
+        report.contains(expected).then_some(()).ok_or(report + &error)
+    })
+    .await;
+}
+
 #[test]
 fn gateways_originate_tls_as_the_rule_says_or_not_at_all() {
     for tool in ["curl", "dnsmasq", "openssl"] {
@@ -78,16 +86,16 @@ fn gateways_originate_tls_as_the_rule_says_or_not_at_all() {
         until_served(scenario, &own_tls, true).await;
 
         step("a rule in the caller's cluster alone fails the call");
-        scenario.apply("east", EGRESS).await;
-        eventually("the call is refused", SOON, async || {
-            let (report, error) = texts(&scenario.hubctl(&["explain", "--from", "east/web", "--to", &plain[0]]).await);
-            report.contains("hint: apply the rule in that cluster too").then_some(()).ok_or(report + &error)
-        })
-        .await;
+        let (_, without_entry) = EGRESS.split_once("---").unwrap();
+        for objects in [without_entry, EGRESS] {
+            scenario.apply("east", objects).await;
+            until_explained(scenario, &plain[0], "hint: apply the rule in that cluster too").await;
+        }
 
         step("the same rule, for the host's own name, in both clusters");
         scenario.apply("west", EGRESS).await;
         until_served(scenario, &plain[0], true).await;
+        until_explained(scenario, &plain[0], "presents the identity, and originates TLS").await;
         for cluster in ["east", "west"] {
             scenario.delete(cluster, EGRESS).await;
         }

@@ -35,6 +35,7 @@ use crate::object::reference_of;
 use crate::resolve::Resolved;
 
 pub(crate) use clusters::index as index_cluster_policies;
+pub(crate) use host_names::listed as listed_host_names;
 pub(crate) use retries::default_retry;
 pub(crate) use service_entry::registry;
 pub(crate) use virtual_service::{BoundRoutes, of_gateways as routes_of_gateways};
@@ -73,6 +74,7 @@ pub(crate) fn of_service(resolved: &Resolved<'_>, name: &ServiceName) -> Service
 pub(crate) fn entries(resolved: &Resolved<'_>, findings: &mut Vec<Finding>) -> Entries {
     let mut entries = Arc::unwrap_or_clone(registry(resolved));
     bind::entries(resolved, &mut entries.services, findings);
+    host_names::add_entries(resolved, &mut entries.services);
     destination_rule::bind_entries(resolved, &mut entries.services, findings);
     entries
 }

@@ -232,3 +232,30 @@ fn mesh_config_keeps_what_deny_rules_depend_on() {
         assert_eq!((found.trusted_hops, found.discovery_selectors.len()), (2, 1), "{wrong}");
     }
 }
+
+#[test]
+fn a_destination_rule_that_may_originate_tls_fails_the_calls_to_its_host() {
+    let tls = "trafficPolicy: {tls: {mode: MUTUAL, credentialName: (the DestinationRule is rejected)}}";
+    let (failing, private) = (format!("host: db, {tls}"), format!("host: db, exportTo: [.], {tls}"));
+    check(
+        Kind::DestinationRule,
+        &[
+            ("host: db, trafficPolicy: {tls: {mode: SIMPEL}}", Some(&failing)),
+            ("host: db, trafficPolicy: {tsl: {mode: SIMPLE}}", Some(&failing)),
+            ("host: db, trafficPolicy: {portLevelSettings: [{port: 80, tls: {mode: SIMPLE}}]}", Some(&failing)),
+            ("host: db, exportTo: [.], trafficPolicy: {tls: {mdoe: MUTUAL}}", Some(&private)),
+            ("host: db, trafficPolicy: {tls: {mode: ISTIO_MUTAL}}", None),
+            ("host: db, trafficPolicy: {loadBalancer: {simple: RONDOM}}", None),
+        ],
+    );
+}
+
+#[test]
+fn a_misspelled_key_does_not_make_agents_remember_pods() {
+    let head = "apiVersion: v1, kind: ConfigMap, metadata: {name: istio, namespace: istio-system}";
+    let text = format!("{{{head}, data: {{mesh: 'isthmus: {{unmeshedClientsWithoutAPIServer: forget}}'}}}}");
+    let read = crate::read_manifests(&text, "a.yaml", Purpose::Run);
+
+    let substitute = Substitute::of(&read.rejected[0]).unwrap().manifest;
+    assert!(!crate::mesh_config::MeshConfig::read(&[substitute], &mut Vec::new()).remembers_pods);
+}

@@ -93,6 +93,37 @@ pub(super) fn of_backend_tls(rejected: &Rejected) -> Option<Draft> {
     (!targets.is_empty()).then_some(Draft { kind: Kind::BackendTlsPolicy, content, is_oldest: false, effect })
 }
 
+/// Fails the calls to the host if the rule may have originated TLS. No Secret has the name that it asks for.
+pub(super) fn of_destination_rule(rejected: &Rejected) -> Option<Draft> {
+    let written = &rejected.object["spec"];
+    let host = Rejected::word(&written["host"]).filter(|_| may_originate_tls(written))?;
+
+    let mut spec = json!({"host": host});
+    for field in ["exportTo", "workloadSelector"] {
+        let value = written.get(field).filter(|value| is_valid(rejected.kind, json!({"host": host, field: value})));
+        value.into_iter().for_each(|value| spec[field] = value.clone());
+    }
+    spec["trafficPolicy"] = json!({"tls": {"mode": "MUTUAL", "credentialName": "(the DestinationRule is rejected)"}});
+
+    let effect = format!("fails the calls to {host} instead of sending plain text");
+    Some(Draft { kind: rejected.kind, content: spec, is_oldest: false, effect })
+}
+
+/// Whether a value has a TLS mode that is, or may be a typo of, `SIMPLE` or `MUTUAL`. Calls within the mesh are encrypted
+/// without a rule.
+fn may_originate_tls(value: &Value) -> bool {
+    let is_harmless = |mode: &str| ["IS", "DI"].iter().any(|start| mode.to_ascii_uppercase().starts_with(start));
+    match value {
+        Value::String(text) => text == "SIMPLE" || text == "MUTUAL",
+        Value::Array(items) => items.iter().any(may_originate_tls),
+        Value::Object(members) => {
+            Rejected::word(&value["tls"]["mode"]).is_some_and(|mode| !is_harmless(mode))
+                || members.values().any(may_originate_tls)
+        }
+        _ => false,
+    }
+}
+
 /// Whether the object has one of these fields, or may have been meant to.
 fn may_set(rejected: &Rejected, fields: &[&str]) -> bool {
     !rejected.is_complete || fields.iter().any(|field| rejected.object["spec"].get(field).is_some())

@@ -3,28 +3,29 @@
 use super::context::Context;
 use super::decision::RouteDecision;
 use super::entries::{self, NamedBy};
+use super::host_routes;
 use crate::model::Service;
 
 /// Whether a rule of the client originates TLS: for the service, or for a host that `hostNames` leads to it.
 pub(super) fn needs_tls(context: &Context<'_>, service: &Service, decision: &RouteDecision) -> bool {
-    // No rule has ever originated TLS for a client without a sidecar, for which a gateway calls.
+    // A gateway has no workload. It calls for clients without a sidecar, which count on no proxy.
     if service.imports.is_empty() || context.workload().is_none() {
         return false;
     }
 
+    // A rule for a port that the service does not have can only mean the port behind it.
+    let may_be_target = |port| decision.protocol.is_http() && service.port(port).is_none();
+    let originates_tls = |named: &Service| {
+        let Some(policies) = context.destination_rules(named).map(|rules| &rules.policy) else { return false };
+        // The route of a host may lead to another port, or to an egress gateway.
+        let is_routed = || named.name.is_service_entry() && host_routes::concern_request(context, named);
+        policies.of_port(decision.port).originates_tls()
+            || policies.ports.iter().any(|(port, it)| it.originates_tls() && (may_be_target(*port) || is_routed()))
+    };
+
     let host_names = context.view.mesh.iter().flat_map(|mesh| &mesh.host_names);
-    let mut bypassed = host_names
+    let bypassed = host_names
         .filter(|(_, name)| **name == service.name)
         .filter_map(|(host, _)| entries::by_name(context, host, NamedBy::Rule));
-    decision.policy.originates_tls() || bypassed.any(|entry| originates_tls(context, entry, decision.port))
-}
-
-/// Whether a call to a port of a ServiceEntry would be encrypted. A route may lead it to another port, or to an egress
-/// gateway, so with one every port counts.
-fn originates_tls(context: &Context<'_>, entry: &Service, port: u16) -> bool {
-    let Some(rules) = context.destination_rules(entry) else { return false };
-    let is_routed = super::host_routes::concern_request(context, entry);
-
-    let mut ports = entry.ports.iter().map(|it| it.number).filter(|number| is_routed || *number == port);
-    ports.any(|number| rules.policy.of_port(number).originates_tls())
+    decision.policy.originates_tls() || std::iter::once(service).chain(bypassed).any(originates_tls)
 }

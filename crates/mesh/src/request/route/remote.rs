@@ -71,6 +71,9 @@ pub(super) fn remote_groups<'a>(
         }
         let stale = cluster.stale_since_ms.is_some();
         decision.reasons.push(Reason::Remote { cluster: name.clone(), healthy, stale });
+        if import.tls_ports.contains(&decision.port) {
+            decision.reasons.push(Reason::TlsToHost { cluster: name.clone() });
+        }
         if decision.affinity.is_some() {
             let pods = hashed_pods(import, &drawn);
             if pods.is_empty() {

@@ -61,6 +61,14 @@ pub(super) fn of_exported_host(
     Some(Arc::new(DestinationRules { subsets: BTreeMap::new(), ..DestinationRules::clone(rules) }))
 }
 
+/// Whether any rule for a host originates TLS at any port.
+pub(super) fn originates_tls(resolved: &Resolved<'_>, host: &str) -> bool {
+    covering(resolved, host).iter().any(|bound| {
+        let PortPolicies { any, ports } = &bound.rules.policy;
+        ports.values().chain([any]).any(|policy| policy.originates_tls())
+    })
+}
+
 pub(super) fn bind_entries(
     resolved: &Resolved<'_>,
     entries: &mut BTreeMap<ServiceName, Service>,

@@ -1,11 +1,13 @@
-//! Findings about the `hostNames` of ClusterTrafficPolicies. [`crate::resolve::host_names`] decides which are in effect.
+//! The `hostNames` of ClusterTrafficPolicies: their findings, and the rules for them.
+//! [`crate::resolve::host_names`] decides which are in effect.
 
 use std::collections::BTreeMap;
 
-use federation_crds::Kind;
-use federation_crds::cluster_traffic_policy::{ClusterTrafficPolicy, ClusterTrafficPolicySpec};
-use mesh::model::ObjectRef;
+use federation_crds::cluster_traffic_policy::{ClusterTrafficPolicy, ClusterTrafficPolicySpec, HostName};
+use federation_crds::{Kind, Manifest};
+use mesh::model::{ObjectRef, Resolution, Service, ServiceConfig, ServiceEntryConfig, ServiceName};
 
+use super::{destination_rule, service_entry};
 use crate::finding::{Finding, codes};
 use crate::object;
 use crate::resolve::Resolved;
@@ -14,6 +16,32 @@ use crate::resolve::Resolved;
 pub(super) fn is_only_content(spec: &ClusterTrafficPolicySpec) -> bool {
     !spec.host_names.is_empty()
         && *spec == ClusterTrafficPolicySpec { host_names: spec.host_names.clone(), ..Default::default() }
+}
+
+/// Adds an entry without ports for each name whose DestinationRule originates TLS. It carries the rule to the clients, which
+/// then call only gateways that encrypt the last hop. No request is routed to it, and a ServiceEntry comes first.
+pub(super) fn add_entries(resolved: &Resolved<'_>, entries: &mut BTreeMap<ServiceName, Service>) {
+    for (origin, host) in listed(resolved) {
+        if !destination_rule::originates_tls(resolved, &host.name) || resolved.exporters_of(&host.name).next().is_some()
+        {
+            continue;
+        }
+        let (Ok(service), Ok(pattern)) = (host.service.parse::<ServiceName>(), host.name.parse()) else { continue };
+
+        let name = ServiceName::of_service_entry(service.namespace().clone(), &pattern);
+        let entry = ServiceEntryConfig { hidden: true, ..ServiceEntryConfig::new(origin, Resolution::None) };
+        let config = ServiceConfig { entry: Some(entry), ..ServiceConfig::default() };
+        entries.entry(name.clone()).or_insert_with(|| service_entry::service(name, config));
+    }
+}
+
+/// The names in the policies of the root namespace, each with its policy.
+pub(crate) fn listed<'a>(resolved: &'a Resolved<'_>) -> impl Iterator<Item = (ObjectRef, &'a HostName)> {
+    let policies = resolved.objects_in(Kind::ClusterTrafficPolicy, &resolved.mesh_config.root_namespace);
+    policies.into_iter().flat_map(|manifest| {
+        let names = if let Manifest::ClusterTrafficPolicy(it) = manifest { &it.spec.host_names[..] } else { &[] };
+        names.iter().map(|host| (object::reference_of(manifest.key()), host))
+    })
 }
 
 /// Reports the names that have no effect. The `policies` are ordered by age.

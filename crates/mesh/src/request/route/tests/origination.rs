@@ -39,7 +39,6 @@ fn other_rules_require_nothing_of_the_last_hop() {
         ENTRY,
         "dr app tls=mutual",
         "dr app in=shop tls=simple",
-        "entry db.example.com dns ports=443\ndr db.example.com tls=simple",
         "entry other.example.com dns ports=80\ndr other.example.com tls=simple",
     ] {
         assert!(is_forwarded(config, &[]), "{config}");

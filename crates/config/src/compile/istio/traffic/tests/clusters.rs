@@ -248,6 +248,24 @@ fn the_mesh_allows_unmeshed_servers_where_no_export_says() {
 }
 
 #[test]
+fn a_rule_that_originates_tls_to_one_of_the_host_names_reaches_clients_without_a_service_entry() {
+    let names =
+        policy("{name: a, namespace: istio-system}", "{hostNames: [{name: db.example.com, service: shop/cart}]}");
+    let with_tls = |tls: &str| {
+        let head = "apiVersion: networking.istio.io/v1, kind: DestinationRule, metadata: {name: db}";
+        compiled(&format!("{names}\n---\n{{{head}, spec: {{host: db.example.com, trafficPolicy: {{tls: {tls}}}}}}}"))
+    };
+
+    let encrypted = with_tls("{mode: SIMPLE}");
+    let entry = encrypted.entries.values().next().unwrap();
+    assert!(entry.ports.is_empty() && entry.config.destinations[0].policy.any.originates_tls(), "{entry:?}");
+
+    let without_mode = with_tls("{sni: db.example.com}");
+    assert!(without_mode.entries.is_empty());
+    assert_eq!(Vec::from_iter(found(&without_mode).iter().map(|it| it.1)), ["spec.trafficPolicy.tls.mode"]);
+}
+
+#[test]
 fn host_names_take_no_scope_and_those_without_effect_are_reported() {
     let names = |service: &str| format!("{{hostNames: [{{name: db.example.com, service: {service}}}]}}");
     let first = policy("{name: a, namespace: istio-system}", &names("default/reviews"));

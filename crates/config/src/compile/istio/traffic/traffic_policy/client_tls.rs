@@ -33,7 +33,18 @@ pub(super) fn client_tls(
 ) -> ClientTls {
     note_unused_with_roots(spec, path, notes);
     match spec.mode {
-        crd::ClientTlsMode::Disable => ClientTls::Disable,
+        crd::ClientTlsMode::Disable => {
+            if !spec.sni.is_empty() || !spec.credential_name.is_empty() || has_files(spec) {
+                let message = "is DISABLE, which is also the default, so the other fields have no effect and calls are plain text";
+                notes.add(
+                    codes::WITHOUT_EFFECT,
+                    format!("{path}.mode"),
+                    message,
+                    "set mode: SIMPLE, or remove the other fields",
+                );
+            }
+            ClientTls::Disable
+        }
         crd::ClientTlsMode::IstioMutual => ClientTls::Mutual,
         crd::ClientTlsMode::Simple | crd::ClientTlsMode::Mutual => {
             let text = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
