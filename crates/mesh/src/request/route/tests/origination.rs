@@ -38,7 +38,7 @@ fn other_rules_require_nothing_of_the_last_hop() {
         "",
         ENTRY,
         "dr app tls=mutual",
-        "dr app in=shop tls=simple",
+        "dr app in=shop private tls=simple",
         "entry other.example.com dns ports=80\ndr other.example.com tls=simple",
     ] {
         assert!(is_forwarded(config, &[]), "{config}");
