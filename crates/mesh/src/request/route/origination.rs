@@ -3,6 +3,7 @@
 use super::context::Context;
 use super::decision::RouteDecision;
 use super::entries::{self, NamedBy};
+use super::entry_names::wildcard_for;
 use super::host_routes;
 use crate::model::Service;
 
@@ -23,9 +24,10 @@ pub(super) fn needs_tls(context: &Context<'_>, service: &Service, decision: &Rou
             || policies.ports.iter().any(|(port, it)| it.originates_tls() && (may_be_target(*port) || is_routed()))
     };
 
+    // An entry without ports only carries rules, and must not hide the ServiceEntry that would serve the call.
+    let entries_of =
+        |host| entries::by_name(context, host, NamedBy::Rule).into_iter().chain(wildcard_for(context, host));
     let host_names = context.view.mesh.iter().flat_map(|mesh| &mesh.host_names);
-    let bypassed = host_names
-        .filter(|(_, name)| **name == service.name)
-        .filter_map(|(host, _)| entries::by_name(context, host, NamedBy::Rule));
+    let bypassed = host_names.filter(|(_, name)| **name == service.name).flat_map(|(host, _)| entries_of(host));
     decision.policy.originates_tls() || std::iter::once(service).chain(bypassed).any(originates_tls)
 }

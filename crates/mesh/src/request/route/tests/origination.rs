@@ -33,6 +33,13 @@ fn a_call_that_a_rule_encrypts_goes_only_to_gateways_that_encrypt_it_too() {
 }
 
 #[test]
+fn an_entry_without_ports_does_not_hide_the_rule_of_a_wildcard() {
+    let wildcard = "entry *.example.com dns ports=80\ndr *.example.com tls=simple";
+    assert!(!is_forwarded(&format!("{wildcard}\nentry db.example.com none portless"), &[]));
+    assert!(is_forwarded(&format!("{wildcard}\n{ENTRY}"), &[]));
+}
+
+#[test]
 fn other_rules_require_nothing_of_the_last_hop() {
     for config in [
         "",
