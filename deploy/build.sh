@@ -46,7 +46,7 @@ build_proxies -Cprofile-generate
 cargo build --locked --bins --example compare
 collect debug "$work/training"
 "${as_root[@]}" env "PATH=$PATH" "ISTHMUS_TEST_PROGRAMS=$work/training" "LLVM_PROFILE_FILE=$work/counts/%p-%m.profraw" \
-  "$target/debug/examples/compare" pair fast ingress --only Isthmus --rounds 1 --seconds 1 --output "$work/results" >/dev/null
+  "$target/debug/examples/compare" pair fast ingress unmeshed --only Isthmus --rounds 1 --seconds 1 --output "$work/results" >/dev/null
 "${as_root[@]}" chown -R "$(id -u)" "$work/counts"
 llvm-profdata merge --output "$target/proxies.profdata" "$work/counts"
 

@@ -190,7 +190,8 @@ impl Arguments {
 
     /// The training of a release runs as root before the build that gets signed, so it must not start Envoy's wheel.
     pub(crate) fn needs_peers(&self) -> bool {
-        self.only != ["Isthmus"] || !self.parts.iter().all(|it| matches!(it, Part::Pair | Part::Fast | Part::Ingress))
+        let is_trained = |part: &Part| matches!(part, Part::Pair | Part::Fast | Part::Ingress | Part::Unmeshed);
+        self.only != ["Isthmus"] || !self.parts.iter().all(is_trained)
     }
 
     pub(crate) fn output(&self) -> PathBuf {
