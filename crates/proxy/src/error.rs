@@ -106,6 +106,8 @@ pub struct UpstreamError {
     pub alert: Option<rustls::AlertDescription>,
     /// Nothing has failed: the call has stopped waiting, because another target or connection is better now.
     pub is_outdone: bool,
+    /// The denial is an east-west gateway's, so no proxy of a server has seen the call.
+    pub is_from_gateway: bool,
 }
 
 impl UpstreamError {
@@ -118,6 +120,7 @@ impl UpstreamError {
             denial: None,
             alert: None,
             is_outdone: false,
+            is_from_gateway: false,
         }
     }
 
@@ -148,12 +151,28 @@ impl UpstreamError {
             _ => flag::UPSTREAM_CONNECTION_FAILURE,
         };
         let failure = if denial.is_retriable() { Failure::Refused } else { Failure::Rejected };
-        Self { failure, flag, message: message.into(), denial: Some(denial), alert: None, is_outdone: false }
+        Self {
+            failure,
+            flag,
+            message: message.into(),
+            denial: Some(denial),
+            alert: None,
+            is_outdone: false,
+            is_from_gateway: false,
+        }
     }
 
     /// The host is not in the registry and nothing else may be reached (Istio: BlackHoleCluster).
     pub fn black_hole(message: String) -> Self {
-        Self { failure: Failure::Rejected, flag: flag::NONE, message, denial: None, alert: None, is_outdone: false }
+        Self {
+            failure: Failure::Rejected,
+            flag: flag::NONE,
+            message,
+            denial: None,
+            alert: None,
+            is_outdone: false,
+            is_from_gateway: false,
+        }
     }
 
     /// A limit of the destination was reached; as in Envoy that is permanent.
@@ -166,6 +185,7 @@ impl UpstreamError {
             denial: None,
             alert: None,
             is_outdone: false,
+            is_from_gateway: false,
         }
     }
 
@@ -179,6 +199,7 @@ impl UpstreamError {
             denial: Some(denial),
             alert: None,
             is_outdone: false,
+            is_from_gateway: false,
         }
     }
 
@@ -201,7 +222,14 @@ impl UpstreamError {
             denial: None,
             alert: None,
             is_outdone: false,
+            is_from_gateway: false,
         }
+    }
+
+    /// Whether a policy at an east-west gateway denied the call. Only the client's proxy can count such a denial,
+    /// because a gateway sees flows and not requests.
+    pub(crate) fn is_denied_by_gateway(&self) -> bool {
+        self.is_from_gateway && self.denial == Some(Denial::Policy)
     }
 
     /// What [`mesh::request::blame`] needs to know of this error.
@@ -224,6 +252,7 @@ impl UpstreamError {
             denial: None,
             alert: None,
             is_outdone: false,
+            is_from_gateway: false,
         }
     }
 
@@ -245,6 +274,7 @@ impl UpstreamError {
                 denial: None,
                 alert: None,
                 is_outdone: false,
+                is_from_gateway: false,
             });
         }
         let denial = Denial::from_wire(&reason)?;
@@ -261,6 +291,7 @@ impl UpstreamError {
             denial: None,
             alert: None,
             is_outdone: false,
+            is_from_gateway: false,
         }
     }
 
@@ -277,6 +308,7 @@ impl UpstreamError {
             denial: None,
             alert: None,
             is_outdone: false,
+            is_from_gateway: false,
         }
     }
 
@@ -294,6 +326,7 @@ impl UpstreamError {
             denial: None,
             alert: None,
             is_outdone: false,
+            is_from_gateway: false,
         }
     }
 
@@ -309,6 +342,7 @@ impl UpstreamError {
             denial: None,
             alert: None,
             is_outdone: false,
+            is_from_gateway: false,
         }
     }
 

@@ -21,7 +21,7 @@ pub struct Counts {
     pub connections: u64,
     /// Requests and connections that failed.
     pub failures: u64,
-    /// Requests and connections that the counting proxy denied.
+    /// Requests and connections that the counting proxy denied, or a gateway on a client's way to the server.
     pub denied: u64,
     /// Bytes from clients. On a path between gateways, the bytes sent.
     pub request_bytes: u64,

@@ -181,7 +181,7 @@ pub struct TapEvent {
     pub claimed: bool,
     /// Why it left the client's cluster.
     pub reason: Option<String>,
-    /// The rule by which the tapped proxy denied it.
+    /// The rule by which the tapped proxy, or a gateway on its way to the server, denied it.
     pub denied_by: Option<String>,
     /// Why it failed, as in the access log.
     pub error: Option<String>,

@@ -39,6 +39,7 @@ pub(crate) fn reframe_http1_response<B>(
             denial: None,
             alert: None,
             is_outdone: false,
+            is_from_gateway: false,
         });
     }
     if no_content || is_coded {

@@ -311,5 +311,6 @@ fn retriable_response_error(decision: &RouteDecision, response: &Response<Body>)
         denial: None,
         alert: None,
         is_outdone: false,
+        is_from_gateway: false,
     })
 }

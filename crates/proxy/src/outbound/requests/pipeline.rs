@@ -324,6 +324,7 @@ fn error_reply(error: &UpstreamError, mut record: OpenRecord, ingress: &IngressK
 fn note_error(record: &mut OpenRecord, error: &UpstreamError) {
     record.update(|record| {
         record.error.get_or_insert_with(|| error.message.clone());
+        record.is_denied_by_gateway = error.is_denied_by_gateway();
         if error.flag != flag::NONE {
             record.set_response_flag(error.flag);
         }

@@ -56,6 +56,7 @@ pub(super) fn write(record: &Record, line: &mut Vec<u8>) -> serde_json::Result<(
         counted: _,
         tallied: _,
         is_server_unreached: _,
+        is_denied_by_gateway: _,
         retried: _,
         telemetry: _,
     } = record;

@@ -5,6 +5,10 @@ use mesh::model::{Denial, Reason};
 use super::record::{ClosedBy, Record, Reporter};
 use crate::error::flag;
 
+/// A gateway does not tell another cluster which of its checks has failed.
+const GATEWAY_RULE: &str =
+    "east-west gateway: the client is outside its cluster's scope, or the export forbids the call";
+
 impl Record {
     /// Why the request or connection left the client's cluster. `None` if it did not, and at the server's proxy.
     pub fn remote_reason(&self) -> Option<&'static str> {
@@ -38,12 +42,12 @@ impl Record {
         (self.error, self.closed_by) = (Some(error), ClosedBy::Us);
     }
 
-    /// Whether this proxy denied the request or connection because of a policy.
+    /// Whether a policy denied the request or connection, at this proxy or at a gateway on the way to the server.
     pub fn is_denied(&self) -> bool {
         self.denial().is_some()
     }
 
-    /// The rule by which this proxy denied the request or connection, such as
+    /// The rule that denied the request or connection, such as
     /// `AuthorizationPolicy default/reviews spec.rules[0]`. It never quotes the request.
     pub fn denied_by(&self) -> Option<String> {
         let denial = self.denial()?;
@@ -57,6 +61,7 @@ impl Record {
         });
         let unmatched: Vec<String> = unmatched.collect();
         Some(match denial {
+            _ if self.is_denied_by_gateway => GATEWAY_RULE.to_owned(),
             Denial::Policy if !unmatched.is_empty() => format!("no rule of {} matches", unmatched.join(", ")),
             Denial::Policy | Denial::RateLimited => rule.unwrap_or_else(|| denial.to_string()),
             Denial::TokenInvalid => "RequestAuthentication: the token is invalid".to_owned(),
@@ -69,6 +74,9 @@ impl Record {
     }
 
     fn denial(&self) -> Option<Denial> {
+        if self.is_denied_by_gateway {
+            return Some(Denial::Policy);
+        }
         if self.closed_by == ClosedBy::Upstream {
             return None;
         }
@@ -101,6 +109,7 @@ impl Record {
 mod tests {
     use super::super::workload_metadata::WorkloadMetadata;
     use super::*;
+    use crate::error::UpstreamError;
 
     fn between(from: &str, to: &str, reasons: Vec<Reason>) -> Record {
         let party = |cluster: &str| WorkloadMetadata { cluster: cluster.to_owned(), ..Default::default() }.into();
@@ -121,6 +130,19 @@ mod tests {
         assert_eq!(record.remote_reason(), Some("failover"));
         record.attempts = 2;
         assert_eq!(record.remote_reason(), Some("retry"));
+    }
+
+    #[test]
+    fn a_client_counts_the_denials_of_gateways_and_leaves_the_others_to_the_server() {
+        let denied_by = |denial, is_from_gateway| {
+            let mut record = between("east", "west", Vec::new());
+            record.set_flow_error(&UpstreamError { is_from_gateway, ..UpstreamError::denied(denial, "denied") });
+            record.denied_by()
+        };
+
+        assert_eq!(denied_by(Denial::Policy, true).as_deref(), Some(GATEWAY_RULE));
+        assert_eq!(denied_by(Denial::Policy, false), None);
+        assert_eq!(denied_by(Denial::NoEndpoint, true), None);
     }
 
     #[test]

@@ -244,6 +244,9 @@ pub struct Record {
     /// No connection to `destination` could be made.
     #[serde(skip)]
     pub(crate) is_server_unreached: bool,
+    /// A policy at an east-west gateway denied the call before it reached a server.
+    #[serde(skip)]
+    pub(crate) is_denied_by_gateway: bool,
     /// The servers of the attempts that failed and were repeated.
     #[serde(skip)]
     pub(crate) retried: Vec<Arc<Server>>,
@@ -365,6 +368,7 @@ impl Record {
             telemetry: None,
             tallied: [0; 2],
             is_server_unreached: false,
+            is_denied_by_gateway: false,
             retried: Vec::new(),
         }
     }
@@ -444,6 +448,7 @@ impl Record {
     /// the registry (BlackHoleCluster) has UH.
     pub(crate) fn set_flow_error(&mut self, error: &crate::error::UpstreamError) {
         self.flags = error.flag;
+        self.is_denied_by_gateway = error.is_denied_by_gateway();
         match error.denial {
             Some(denial) if error.flag == flag::NONE => self.response_code_details = denial.as_str().into(),
             None if error.flag == flag::NONE => self.flags = flag::NO_HEALTHY_UPSTREAM,

@@ -119,7 +119,7 @@ fn outside_host(record: &Record) -> &str {
 pub(super) enum Class {
     Success,
     ClientError,
-    /// By this proxy.
+    /// By this proxy, or by a gateway on the way to the server.
     Denied,
     Failure,
 }

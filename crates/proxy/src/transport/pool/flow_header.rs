@@ -58,7 +58,7 @@ pub(super) fn refusal(error: &ResponseError, upstream: &str) -> UpstreamError {
         && let Some(denial) = Denial::from_wire(&denied.reason)
     {
         let message = format!("{upstream}: {} denied it ({}): {}", denied.by, denial, denied.message);
-        return UpstreamError::denied(denial, message);
+        return UpstreamError { is_from_gateway: true, ..UpstreamError::denied(denial, message) };
     }
     UpstreamError::from_connect(error, upstream)
 }
