@@ -16,9 +16,9 @@ mod telemetry;
 
 pub use access::authorize::{
     AccessDecision, AccessRequest, Doubts, Forwarder, Home, HomeReport, InboundDecision, InboundPeer, PortScope,
-    UnmeshedClient, authorize, authorize_inbound, authorize_inbound_udp, authorize_locally, imitates_member,
-    is_anonymous_in_istio, mesh_server, policy_for_peer, reauthorize_inbound, reported_server_name, select_authorizers,
-    server_names_at_gateway, server_names_at_sidecar, trusts_forwarder,
+    UnmeshedClient, authorize, authorize_inbound, authorize_inbound_udp, authorize_locally, denying_conditions,
+    imitates_member, is_anonymous_in_istio, mesh_server, policy_for_peer, reauthorize_inbound, reported_server_name,
+    select_authorizers, server_names_at_gateway, server_names_at_sidecar, trusts_forwarder,
 };
 pub use access::check_format::{CheckFacts, render_check_header, unsupported_check_operators};
 pub use access::external_auth::{is_reserved_for_proxies, may_authorizer_edit, route_authorizer};

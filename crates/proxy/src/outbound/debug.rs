@@ -186,6 +186,12 @@ pub fn describe_policy(
     };
     let inbound = &*mesh::request::policy_for_peer(view, &workload.config.inbound, request.peer);
     let access = mesh::request::authorize(inbound, &request);
+
+    // The last reason of a denial is the verdict, which stays last.
+    let mut because = reason_texts(&access.reasons);
+    let verdict = because.pop();
+    because.extend(mesh::request::denying_conditions(inbound, &request).into_iter().chain(verdict));
+
     let counted = mesh::request::applicable_rate_limits(&inbound.rate_limits, &request);
     let counted = mesh::request::with_route_limits(&counted, route, &request);
     let counted = counted.iter().map(|applied| format!("{}: {}", applied.limit.origin, applied.limit));
@@ -194,7 +200,7 @@ pub fn describe_policy(
     Authorization {
         workload: format!("{}/{}", workload.namespace, workload.name),
         revision: view.revision,
-        because: reason_texts(&access.reasons),
+        because,
         authorization: (&access).into(),
         tokens: tokens.collect(),
         counted: counted.collect(),

@@ -6,6 +6,7 @@
 
 mod attributes;
 mod doubts;
+mod explanation;
 mod federated;
 mod home;
 mod identity;
@@ -30,6 +31,7 @@ use attributes::Readings;
 use rule::{granting_rule, restricting_rule};
 
 pub use doubts::{Doubts, Forwarder, imitates_member, is_anonymous_in_istio, trusts_forwarder};
+pub use explanation::denying_conditions;
 pub use federated::policy_for_peer;
 pub use home::{Home, HomeReport};
 pub use inbound::{

@@ -36,7 +36,7 @@ pub(super) fn granting_rule<'a>(
     found.all(|other| other.is_some()).then_some(&first.origin)
 }
 
-fn matches(rule: &AuthorizationRule, attributes: &RequestAttributes<'_>, effect: Effect) -> bool {
+pub(super) fn matches(rule: &AuthorizationRule, attributes: &RequestAttributes<'_>, effect: Effect) -> bool {
     if attributes.http.is_none() && effect == Effect::Grants && needs_http(rule) {
         return false;
     }
@@ -46,7 +46,7 @@ fn matches(rule: &AuthorizationRule, attributes: &RequestAttributes<'_>, effect:
 }
 
 /// Whether any alternative of the rule needs HTTP. Istio then drops the whole rule.
-fn needs_http(rule: &AuthorizationRule) -> bool {
+pub(super) fn needs_http(rule: &AuthorizationRule) -> bool {
     rule.from.iter().any(|source| !source.request_principals.is_empty())
         || rule.to.iter().any(|to| !to.hosts.is_empty() || !to.methods.is_empty() || !to.paths.is_empty())
         || rule.when.iter().any(|condition| !condition.values.is_empty() && is_http(&condition.key))
@@ -71,7 +71,7 @@ fn is_http(key: &ConditionKey) -> bool {
     }
 }
 
-fn source_matches(source: &SourceMatch, attributes: &RequestAttributes<'_>, effect: Effect) -> bool {
+pub(super) fn source_matches(source: &SourceMatch, attributes: &RequestAttributes<'_>, effect: Effect) -> bool {
     let identity_fits = |list: &AnyNot<StringMatch>, part| {
         list.fits_with(effect, |wanted, effect| attributes.has_identity(part, wanted, effect))
     };
@@ -84,7 +84,11 @@ fn source_matches(source: &SourceMatch, attributes: &RequestAttributes<'_>, effe
         && (attributes.http.is_none() || source.request_principals.fits(|wanted| request_principal(wanted, attributes)))
 }
 
-fn operation_matches(operation: &OperationMatch, attributes: &RequestAttributes<'_>, effect: Effect) -> bool {
+pub(super) fn operation_matches(
+    operation: &OperationMatch,
+    attributes: &RequestAttributes<'_>,
+    effect: Effect,
+) -> bool {
     if !operation.ports.fits(|port| *port == attributes.port) {
         return false;
     }
@@ -110,7 +114,7 @@ fn path_matches(wanted: &PathMatch, http: &Http<'_>, effect: Effect) -> bool {
     fits(&http.escaped_path) || (restricts && http.escaped_path != http.path && fits(http.path))
 }
 
-fn condition_matches(condition: &Condition, attributes: &RequestAttributes<'_>, effect: Effect) -> bool {
+pub(super) fn condition_matches(condition: &Condition, attributes: &RequestAttributes<'_>, effect: Effect) -> bool {
     if attributes.http.is_none() && is_http(&condition.key) {
         return true;
     }

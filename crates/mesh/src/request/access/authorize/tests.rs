@@ -6,6 +6,7 @@
 mod conditions;
 mod connections;
 mod doubts;
+mod explanation;
 mod federation;
 mod moved;
 mod newer;
@@ -49,11 +50,15 @@ fn check(policies: &str, request: &str) -> String {
 }
 
 fn decide(policies: &str, request: &str) -> AccessDecision {
+    let policy = inbound_policy(policies);
+    Request::read(request).with(|request| authorize(&policy, request))
+}
+
+fn inbound_policy(policies: &str) -> InboundPolicy {
     let lines = policies.lines().map(str::trim).filter(|line| !line.is_empty());
     let authorization = lines.enumerate().map(|(number, line)| Arc::new(policy(number, line))).collect();
     let partner_domains = ["partner.test".to_owned()].into();
-    let policy = InboundPolicy { authorization, partner_domains, ..InboundPolicy::default() };
-    Request::read(request).with(|request| authorize(&policy, request))
+    InboundPolicy { authorization, partner_domains, ..InboundPolicy::default() }
 }
 
 /// Reasons as a user reads them.
