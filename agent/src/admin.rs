@@ -146,6 +146,7 @@ impl DebugState {
             endpoints: service.endpoints.len(),
             ready: service.endpoints.iter().filter(|endpoint| endpoint.ready).count(),
             exported: service.export.is_some(),
+            ports: service.ports.iter().map(|port| format!("{}/{}", port.number, port.protocol.as_str())).collect(),
         });
         let objects = self.objects.as_ref().map(|objects| Arc::clone(&objects.borrow()));
         let status = objects.as_ref().map_or_else(|| files.status(), |objects| objects.status.clone());

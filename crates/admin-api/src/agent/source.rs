@@ -98,4 +98,7 @@ pub struct LocalService {
     pub ready: usize,
     /// Whether it has a ServiceExport.
     pub exported: bool,
+    /// `<port>/<protocol>` of each port. Agents up to 0.6.0 report none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub ports: Vec<String>,
 }
