@@ -4,6 +4,7 @@
 mod destination;
 mod name;
 pub(in crate::commands) mod report;
+mod scope;
 mod unmeshed;
 
 use std::collections::BTreeMap;
@@ -48,6 +49,8 @@ pub(super) async fn run(context: &Context, options: Explain) -> Result<u8> {
 /// What the proxies say about one request.
 pub(super) struct Explained {
     caller: String,
+    /// The SPIFFE ID that servers authenticate.
+    identity: String,
     to: String,
     answer: Raw<Answer<proxy::Explanation>>,
     explanation: proxy::Explanation,
@@ -59,6 +62,8 @@ pub(super) struct Explained {
     scope: Option<mesh::model::Scope>,
     /// Other clusters deny this caller, even those whose proxies cannot be asked.
     is_outside_scope: bool,
+    /// The scope hides the service, and `explanation` says so in place of the proxy's reason.
+    is_service_hidden: bool,
 }
 
 impl Explained {
@@ -67,6 +72,11 @@ impl Explained {
         let servers: BTreeMap<&str, Value> = servers.iter().map(|it| (it.name.as_str(), it.document())).collect_tree();
         let mut document =
             json!({"from": caller, "to": to, "decision": answer, "servers": servers, "gateways": gateways});
+        document["callerIdentity"] = json!(self.identity);
+
+        if self.is_service_hidden {
+            document["decision"]["because"] = json!(self.explanation.because);
+        }
         if let Some(client) = &self.client {
             document["unmeshedClient"] = client.document();
         }
@@ -82,7 +92,11 @@ impl Explained {
             if self.is_outside_scope { "other clusters deny this caller, which is outside may-call-as: " } else { "" };
         let scope = self.scope.as_ref().map(|scope| format!("scope     {verdict}{scope}\n")).unwrap_or_default();
         let client = self.client.as_ref().map(UnmeshedClient::render).unwrap_or_default();
-        Ok(report::render(&self.caller, &client, &self.explanation, &self.servers, &self.gateways)? + &scope)
+        let is_denied = self.servers.iter().any(ServerAuthorization::denies_caller);
+        let identity = if is_denied { format!("identity  {}\n", self.identity) } else { String::new() };
+
+        let report = report::render(&self.caller, &client, &self.explanation, &self.servers, &self.gateways)?;
+        Ok(report + &identity + &scope)
     }
 }
 
@@ -102,7 +116,7 @@ pub(super) async fn explain(installation: &Installation, options: Explain) -> Re
 
     let Routed { from, answer, client, claim } = route(caller_pod, &caller, &query).await?;
     // A response that cannot be read is still printed with `-o json`.
-    let explained = match answer.read() {
+    let mut explained = match answer.read() {
         Ok(Answer::Failure(Failure { error, hint })) => {
             let hint = hint.as_deref().filter(|_| from.edge).unwrap_or("see hubctl explain --help");
             return Err(Hint::error(error, hint));
@@ -133,7 +147,22 @@ pub(super) async fn explain(installation: &Installation, options: Explain) -> Re
     let scope = membership.ok().and_then(|it| it.scope);
     let is_outside_scope =
         scope.as_ref().zip(from.identity.parse().ok()).is_some_and(|(it, id)| !it.allows_caller(&id));
-    Ok(Explained { caller, to, answer, explanation: explained, client, servers, gateways, scope, is_outside_scope })
+    let is_service_hidden =
+        scope.as_ref().is_some_and(|it| scope::name_as_reason(it, &from.cluster.name, &mut explained));
+
+    Ok(Explained {
+        caller,
+        identity: from.identity,
+        to,
+        answer,
+        explanation: explained,
+        client,
+        servers,
+        gateways,
+        scope,
+        is_outside_scope,
+        is_service_hidden,
+    })
 }
 
 /// The source of the explained call: a proxy, or a pod without a sidecar.

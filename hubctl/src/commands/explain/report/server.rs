@@ -24,6 +24,11 @@ impl ServerAuthorization {
         }
     }
 
+    /// Whether a server denies the caller's identity. A gateway that is the caller decides on its own client instead.
+    pub(in crate::commands::explain) fn denies_caller(&self) -> bool {
+        self.role == "server" && self.read().is_ok_and(|answer| answer.denial().is_some())
+    }
+
     pub(super) fn render(&self) -> String {
         let Self { role, name, .. } = self;
         let answer = match self.read() {
