@@ -1,6 +1,6 @@
 //! The agent's configuration file.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -40,6 +40,8 @@ pub struct Config {
     pub svid_ttl: Duration,
     /// How other clusters are accepted.
     pub acceptance: Acceptance,
+    /// Fingerprints that count as accepted, whatever `hubctl trust accept` has stored.
+    pub accepted: BTreeMap<ClusterName, String>,
     /// Labels that tell groups of exported endpoints apart.
     pub group_labels: BTreeSet<String>,
     /// Resources of the sidecars that the webhook injects.
@@ -106,6 +108,11 @@ fn check_source(source: &Source, raw: &File) -> Result<(), InvalidField> {
         Source::Directory(_) if raw.managed_gateways || !raw.managed_gateways_in.is_empty() => {
             Err(InvalidField::new("managed_gateways", "only supported with `source.kubernetes`", "remove the field"))
         }
+        Source::Directory(_) if !raw.accepted.is_empty() => Err(InvalidField::new(
+            "accepted",
+            "only supported with `source.kubernetes`",
+            "write each fingerprint to the file accepted/<cluster> in the data directory",
+        )),
         Source::Kubernetes if raw.allow_all_external_hosts => Err(InvalidField::new(
             "allow_all_external_hosts",
             "only supported with `source.directory`",
@@ -174,6 +181,7 @@ impl Config {
             connectivity: connectivity(raw.outbound_only, ("relays", &raw.relays), ("relay_for", &raw.relay_for))?,
             svid_ttl: Duration::from_secs(ttl),
             acceptance: raw.acceptance,
+            accepted: settings::agent::accepted_fingerprints(&raw.accepted)?,
             group_labels: raw.group_labels.into_iter().collect_tree(),
             sidecar_resources: sidecar_resources(raw.sidecar_resources)?,
             capture: if raw.cni { injection::Capture::Cni } else { injection::Capture::InitContainer },
@@ -246,6 +254,9 @@ gateways: [{name: gateway-1, hbone: '127.1.0.2:15008', quic: '127.1.0.2:15443'}]
             (format!("{GOOD}svid_ttl_seconds: 0\n"), "svid_ttl_seconds"),
             (format!("{GOOD}managed_gateways: true\n"), "managed_gateways"),
             (format!("{GOOD}acceptance: maybe\n"), "acceptance"),
+            (format!("{GOOD}accepted: {{west: 'sha256:12'}}\n"), "accepted.west: invalid fingerprint"),
+            (format!("{GOOD}accepted: {{West: 'sha256:12'}}\n"), "names of clusters"),
+            (format!("{GOOD}accepted: {{west: 'sha256:{}'}}\n", "a".repeat(64)), "accepted: only supported"),
             (format!("{GOOD}group_labels: ['a b']\n"), "group_labels"),
             (format!("{GOOD}group_labels: [a, b, c, d, e, f, g, h, i]\n"), "group_labels"),
             (GOOD.replace("'127.1.0.1:15010'", "here"), "discovery"),

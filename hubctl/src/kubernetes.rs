@@ -3,6 +3,7 @@
 //! What to apply is a pure function of a few choices ([`manifests`]), so that `--dry-run` prints exactly what would be sent.
 //! The rest are thin shells around the API server.
 
+pub(crate) mod accepted;
 pub(crate) mod admission_probe;
 pub(crate) mod agent_secrets;
 pub(crate) mod apply;

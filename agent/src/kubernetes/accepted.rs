@@ -1,5 +1,6 @@
 //! With `hubctl trust accept` an operator accepts other clusters: the Secret `agent-state-accepted` has the fingerprint of
-//! the root of each under the cluster's name. The agent reads them as files, `data_dir/accepted/<cluster>`.
+//! the root of each under the cluster's name. The key `accepted` of the agent's configuration has more fingerprints. The agent
+//! reads all of them as files, `data_dir/accepted/<cluster>`.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -16,8 +17,14 @@ use tokio_util::sync::CancellationToken;
 /// Name of the Secret that lists the accepted clusters.
 const NAME: &str = "agent-state-accepted";
 
-/// Keeps the files as the Secret is, until shutdown. While the API server is unavailable they stay as they are.
-pub(crate) async fn follow(client: kube::Client, data_dir: &Path, shutdown: CancellationToken) {
+/// Keeps the files as the Secret and the `configured` fingerprints are, until shutdown. While the API server is unavailable
+/// they stay as they are.
+pub(crate) async fn follow(
+    client: kube::Client,
+    data_dir: &Path,
+    configured: &BTreeMap<ClusterName, String>,
+    shutdown: CancellationToken,
+) {
     let directory = data_dir.join("accepted");
     let secrets: Api<Secret> = Api::namespaced(client, SYSTEM_NAMESPACE);
     let mut changes = std::pin::pin!(watch_object(secrets, NAME).default_backoff());
@@ -28,7 +35,10 @@ pub(crate) async fn follow(client: kube::Client, data_dir: &Path, shutdown: Canc
         };
         let written = match change {
             None => return,
-            Some(Ok(secret)) => replace(&directory, &secret.and_then(|secret| secret.data).unwrap_or_default()),
+            Some(Ok(secret)) => {
+                let stored = secret.and_then(|secret| secret.data).unwrap_or_default();
+                replace(&directory, &merge(stored, configured))
+            }
             Some(Err(error)) => {
                 tracing::warn!(error = &error as &dyn std::error::Error, "the watch on {NAME} failed");
                 continue;
@@ -40,7 +50,26 @@ pub(crate) async fn follow(client: kube::Client, data_dir: &Path, shutdown: Canc
     }
 }
 
-/// Makes the files of a directory those of the Secret.
+/// Adds the configured fingerprints to the Secret's. The configuration wins, so that an earlier command cannot block a
+/// change in Git.
+fn merge(
+    mut accepted: BTreeMap<String, ByteString>,
+    configured: &BTreeMap<ClusterName, String>,
+) -> BTreeMap<String, ByteString> {
+    for (cluster, fingerprint) in configured {
+        let stored = accepted.insert(cluster.to_string(), ByteString(fingerprint.clone().into_bytes()));
+
+        if stored.is_some_and(|it| !it.0.trim_ascii().eq_ignore_ascii_case(fingerprint.as_bytes())) {
+            tracing::warn!(
+                %cluster,
+                "the fingerprint in `accepted` replaces another one in the Secret {NAME}; hint: delete that key of the Secret"
+            );
+        }
+    }
+    accepted
+}
+
+/// Makes the files of a directory those of `accepted`.
 fn replace(directory: &Path, accepted: &BTreeMap<String, ByteString>) -> Result<(), FileError> {
     files::create_private_dir(directory)?;
     let failed = |action| move |source| FileError { action, path: directory.to_owned(), source };
@@ -67,6 +96,18 @@ fn replace(directory: &Path, accepted: &BTreeMap<String, ByteString>) -> Result<
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_configured_fingerprint_replaces_only_its_own_key_of_the_secret() {
+        let secret = |pairs: &[(&str, &str)]| -> BTreeMap<String, ByteString> {
+            pairs.iter().map(|(name, text)| ((*name).to_owned(), ByteString(text.as_bytes().to_vec()))).collect()
+        };
+        let configured = [("west", "new"), ("south", "s")].map(|(name, it)| (name.parse().unwrap(), it.to_owned()));
+
+        let merged = merge(secret(&[("west", "old"), ("west.scope", "w"), ("north", "n")]), &configured.into());
+
+        assert_eq!(merged, secret(&[("west", "new"), ("west.scope", "w"), ("north", "n"), ("south", "s")]));
+    }
 
     #[test]
     fn the_files_are_those_of_the_secret() {

@@ -14,6 +14,8 @@ use crate::overrides::Component;
 
 /// Maximum number of keys in `group_labels`.
 const MAX_GROUP_LABELS: usize = 8;
+/// Maximum number of fingerprints in `accepted`.
+const ACCEPTED_MAX: usize = 1000;
 /// Lifetime of issued SVIDs by default, in seconds.
 pub const SVID_TTL: u64 = 3600;
 /// The shortest and the longest lifetime, in seconds.
@@ -60,8 +62,8 @@ pub enum Acceptance {
     /// Every member of the hub is accepted. Later bundles must still be signed by a root of the previous bundle.
     #[default]
     Auto,
-    /// A cluster is accepted once the file `<data_dir>/accepted/<cluster>` contains the fingerprint of its root,
-    /// `sha256:<hex>`.
+    /// A cluster is accepted once `accepted`, or the file `<data_dir>/accepted/<cluster>`, has the fingerprint of its
+    /// root, `sha256:<hex>`.
     Manual,
 }
 
@@ -114,6 +116,13 @@ pub struct File {
     /// How other clusters are accepted.
     #[serde(default)]
     pub acceptance: Acceptance,
+    /// Fingerprints of the CAs of other clusters, by cluster name: `{west: "sha256:<hex>"}`; at most 1,000. They take
+    /// precedence over `hubctl trust accept`. Requires `source.kubernetes`.
+    #[serde(default)]
+    #[schemars(extend("additionalProperties" = {"type": "string", "pattern": "^sha256:[0-9a-fA-F]{64}$"}))]
+    #[schemars(extend("propertyNames" = {"pattern": "^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$"}))]
+    #[schemars(extend("maxProperties" = ACCEPTED_MAX))]
+    pub accepted: BTreeMap<String, String>,
     /// Pod label keys that other clusters can see and select by, besides those of subsets; at most 8. Pods of an exported service that have
     /// different values for these labels form separate endpoint groups. For a pod without `app` or `version`,
     /// `app.kubernetes.io/name` or `app.kubernetes.io/version` is used in its place.
@@ -190,8 +199,33 @@ impl Component for Agent {
             file.svid_ttl_seconds.unwrap_or(SVID_TTL),
             SVID_TTL_RANGE.0..=SVID_TTL_RANGE.1,
         )?;
+        accepted_fingerprints(&file.accepted)?;
         check_group_labels(&file.group_labels)
     }
+}
+
+/// Checks the section `accepted`. Returns its fingerprints in lower case.
+pub fn accepted_fingerprints(listed: &BTreeMap<String, String>) -> Result<BTreeMap<ClusterName, String>, InvalidField> {
+    if listed.len() > ACCEPTED_MAX {
+        let hint = "list only the clusters with which this one exchanges services";
+        return Err(InvalidField::new("accepted", format!("more than {ACCEPTED_MAX} fingerprints"), hint));
+    }
+
+    let mut accepted = BTreeMap::new();
+    for (name, fingerprint) in listed {
+        let cluster = ClusterName::new(name)
+            .map_err(|error| InvalidField::new("accepted", error.to_string(), "use the names of clusters as keys"))?;
+
+        let hex = fingerprint.strip_prefix("sha256:").unwrap_or_default();
+        if hex.len() != 64 || !hex.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+            let why = "invalid fingerprint: expected sha256:<64 hex digits>";
+            let hint = "use the output of `hubctl trust fingerprint` in that cluster";
+            return Err(InvalidField::new(format!("accepted.{name}"), why, hint));
+        }
+
+        accepted.insert(cluster, fingerprint.to_ascii_lowercase());
+    }
+    Ok(accepted)
 }
 
 /// Checks who dials and who relays. Each list comes with its key, which differs between kinds of files.

@@ -89,7 +89,7 @@ const CONFIGURATION: &[Field] = &[
     Whole(&[
         "cluster", "hub_addresses", "gateways", "allow_all_external_hosts", "outbound_only", "relays", "relay_for",
         "svid_ttl_seconds", "acceptance", "group_labels", "sidecar_resources", "cni", "managed_gateways",
-        "managed_gateways_in", "revision",
+        "managed_gateways_in", "revision", "accepted",
     ]),
     Whole(&["name", "role", "drain_seconds", "segmentation_offload", "tunnel"]),
     Whole(&["forward", "serve_cluster_domain", "cache", "tcp"]),

@@ -10,15 +10,13 @@ use anyhow::Result;
 use futures_util::future::join_all;
 use hint::Hint;
 use hub_client::SignedBundle;
-use k8s_openapi::ByteString;
 use kube::Client;
 use mesh::CollectTree as _;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::installation::NamedContext;
-use crate::kubernetes::agent_secrets::{self, ACCEPTED};
-use crate::kubernetes::client::{connect_without_login, explain};
-use crate::kubernetes::pod_admin;
+use crate::kubernetes::client::connect_without_login;
+use crate::kubernetes::{accepted, agent_secrets, pod_admin};
 use crate::output::note;
 pub(super) use judge::Arrival;
 use judge::{Gap, Observed, Peer, Verdict};
@@ -102,10 +100,7 @@ impl Joined<'_> {
     }
 
     async fn observe(&self, imports: Imports) -> Result<Observed<'_>> {
-        let accepted = agent_secrets::api(self.client).get_opt(ACCEPTED).await.map_err(explain)?;
-        let text =
-            |(name, bytes): (String, ByteString)| (name, text_file::decode_lossy(&bytes.0).trim().to_ascii_lowercase());
-        let fingerprints = accepted.and_then(|it| it.data).into_iter().flatten().map(text).collect_tree();
+        let fingerprints = accepted::in_effect(self.client).await?;
 
         let members =
             self.bundles.as_ref().map(|all| all.iter().map(|(name, it)| (name.clone(), it.endorsers())).collect_tree());

@@ -23,7 +23,7 @@ use crate::kubernetes::agent_secrets::{self, ACCEPTED};
 use crate::kubernetes::apply::FIELD_MANAGER;
 use crate::kubernetes::client::explain;
 use crate::kubernetes::manifests::{MANAGED_BY, PART_OF};
-use crate::kubernetes::pod_admin;
+use crate::kubernetes::{accepted, pod_admin};
 use crate::output::note;
 
 /// How long the comparison may delay an acceptance, which works without the hub.
@@ -41,6 +41,9 @@ pub(super) async fn run(context: &Context, options: Accept) -> Result<(ClusterNa
         let hint = format!("set --cluster, --context or --data to the cluster that should trust {cluster}");
         return Err(Hint::error(format!("this cluster is {cluster} itself"), hint));
     }
+    if !is_scope && let StateLocation::Kubernetes(client) = &own.place {
+        check_not_configured(client, &cluster, &digest).await?;
+    }
     if !is_scope && !force {
         check_offered(&cluster, &digest, Box::pin(offered(context, &own, &cluster)).await)?;
     }
@@ -54,6 +57,17 @@ pub(super) async fn run(context: &Context, options: Accept) -> Result<(ClusterNa
     };
     note(&format!("{} {effect}; run `hubctl check` to see what is rejected", own.name));
     Ok((cluster, digest))
+}
+
+/// Rejects a fingerprint that would have no effect, because the cluster's values have another one.
+async fn check_not_configured(client: &kube::Client, cluster: &ClusterName, fingerprint: &str) -> Result<()> {
+    match accepted::configured(client).await?.get(cluster.as_str()) {
+        Some(configured) if configured != fingerprint => Err(Hint::error(
+            format!("the cluster's values have another fingerprint for {cluster}, so nothing was accepted"),
+            format!("change config.agent.accepted.{cluster} in the values"),
+        )),
+        _ => Ok(()),
+    }
 }
 
 /// The error does not show what is offered, because a fingerprint must come from its own cluster and not from the hub.
