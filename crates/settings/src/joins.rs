@@ -1,4 +1,4 @@
-//! The section `joins` of a hub node: the clusters that may join without a secret (ADR 51).
+//! The section `joins` of a mesh file, and of a hub node: the clusters that may join without a secret (ADR 51).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -91,14 +91,21 @@ pub enum IssuerKeys {
 
 /// Checks the entries, each by itself and against the others.
 pub fn listed_clusters(entries: &[JoinEntry]) -> Result<Vec<ListedCluster>, InvalidField> {
-    if entries.len() > ENTRIES_MAX {
+    listed_beside(&[], entries)
+}
+
+/// Checks entries that are added to the `kept` ones, which have other names. Returns only the added entries.
+pub fn listed_beside(kept: &[ListedCluster], entries: &[JoinEntry]) -> Result<Vec<ListedCluster>, InvalidField> {
+    if kept.len() + entries.len() > ENTRIES_MAX {
         let hint = "remove the entries of clusters that have joined; they stay members";
         return Err(InvalidField::new("joins", format!("more than {ENTRIES_MAX} entries"), hint));
     }
 
+    let mut signers = Signers::default();
+    kept.iter().try_for_each(|cluster| signers.add(cluster))?;
+
     let mut listed = Vec::new();
     let mut names = BTreeSet::new();
-    let mut signers = BTreeMap::new();
     for (index, entry) in entries.iter().enumerate() {
         let at = |error: InvalidField| error.below(&format!("joins[{index}]"));
         let cluster = entry.check().map_err(at)?;
@@ -107,27 +114,37 @@ pub fn listed_clusters(entries: &[JoinEntry]) -> Result<Vec<ListedCluster>, Inva
             let why = format!("{} is listed twice", cluster.cluster);
             return Err(at(InvalidField::new("cluster", why, "keep one entry for each cluster")));
         }
+        signers.add(&cluster).map_err(at)?;
 
-        // Reject two entries that accept the same tokens: either cluster could join under the other's name, and with
-        // its scope. Published keys may be any of the issuer's keys, so they overlap with all of them.
-        let signers_of_issuer: &mut BTreeMap<Option<String>, usize> =
-            signers.entry(cluster.issuer.clone()).or_default();
-        let own = signers_of(&cluster).map_err(at)?;
-        let overlapping = own.iter().find_map(|signer| match signer {
-            None => signers_of_issuer.values().next(),
-            Some(_) => signers_of_issuer.get(signer).or(signers_of_issuer.get(&None)),
-        });
-        if let Some(other) = overlapping {
-            let why = format!("the entry of {} accepts the same tokens", entries[*other].cluster);
-            let hint = "give each entry the issuer or keys of its own cluster";
-            return Err(at(InvalidField::new("issuer", why, hint)));
-        }
-
-        signers_of_issuer.extend(own.into_iter().map(|signer| (signer, index)));
         listed.push(cluster);
     }
 
     Ok(listed)
+}
+
+/// The cluster that each key admits, by issuer and by the result of [`signers_of`].
+#[derive(Default)]
+struct Signers(BTreeMap<String, BTreeMap<Option<String>, ClusterName>>);
+
+impl Signers {
+    /// Rejects an entry that accepts the tokens of another: either cluster could join under the other's name, and with
+    /// its scope. Published keys may be any of the issuer's keys, so they overlap with all of them.
+    fn add(&mut self, listed: &ListedCluster) -> Result<(), InvalidField> {
+        let of_issuer = self.0.entry(listed.issuer.clone()).or_default();
+        let own = signers_of(listed)?;
+
+        let overlapping = own.iter().find_map(|signer| match signer {
+            None => of_issuer.values().next(),
+            Some(_) => of_issuer.get(signer).or(of_issuer.get(&None)),
+        });
+        if let Some(other) = overlapping {
+            let why = format!("the entry of {other} accepts the same tokens");
+            return Err(InvalidField::new("issuer", why, "give each entry the issuer or keys of its own cluster"));
+        }
+
+        of_issuer.extend(own.into_iter().map(|signer| (signer, listed.cluster.clone())));
+        Ok(())
+    }
 }
 
 impl JoinEntry {
@@ -170,7 +187,8 @@ impl JoinEntry {
 }
 
 impl ScopeEntry {
-    fn check(&self) -> Result<Scope, InvalidField> {
+    /// The rights that the section gives.
+    pub fn check(&self) -> Result<Scope, InvalidField> {
         let list = |field: &str, entries: &Option<Vec<String>>| {
             let list = entries.as_ref().map(|entries| ScopeList::new(entries.iter().map(String::as_str)));
             list.transpose().map_err(|_| {

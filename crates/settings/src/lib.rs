@@ -76,6 +76,22 @@ pub fn parse<R: DeserializeOwned, C>(
     check(raw).map_err(|wrong| ConfigError::Field { path: path.to_owned(), wrong })
 }
 
+/// Reads a document that is parsed already. An error names the field, and has this hint.
+pub fn from_value<R: DeserializeOwned>(value: &serde_json::Value, hint: &str) -> Result<R, InvalidField> {
+    serde_path_to_error::deserialize(value).map_err(|error| {
+        let field = if error.path().iter().len() == 0 { "the file".to_owned() } else { error.path().to_string() };
+        InvalidField::new(field, error.inner().to_string(), hint)
+    })
+}
+
+/// A number of bytes, which may have a binary unit.
+pub fn size(text: &str) -> Result<u64, &'static str> {
+    let text = text.strip_suffix('B').unwrap_or(text);
+    let mut units = [("Ki", 1 << 10), ("Mi", 1 << 20), ("Gi", 1 << 30), ("", 1)].into_iter();
+    let size = units.find_map(|(unit, bytes)| text.strip_suffix(unit)?.trim().parse::<u64>().ok()?.checked_mul(bytes));
+    size.ok_or("expected a whole number of bytes, Ki, Mi or Gi, such as 32Mi")
+}
+
 /// An address to listen on or to connect to.
 pub fn address(field: impl Into<String>, text: &str) -> Result<SocketAddr, InvalidField> {
     let hint = "use ip:port, such as 127.0.0.1:15020 or [::1]:15020";
@@ -108,6 +124,14 @@ mod tests {
 
     fn check(raw: Raw) -> Result<SocketAddr, InvalidField> {
         address("listen", &raw.listen)
+    }
+
+    #[test]
+    fn sizes_have_binary_units() {
+        assert_eq!(["7", "2Ki", "16 MiB"].map(size), [Ok(7), Ok(2048), Ok(16 << 20)]);
+        for refused in ["", "Mi", "1MB", "-1", "1.5Gi", "99999999999999Gi"] {
+            assert!(size(refused).is_err(), "{refused}");
+        }
     }
 
     #[test]
