@@ -1,4 +1,4 @@
-//! The instances of other clusters that this agent's gateways reach, for the hub (ADR 42).
+//! The other clusters that this agent's gateways reach, and their instances (ADR 42), for the hub.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -27,6 +27,15 @@ impl GatewayReach {
         all
     }
 
+    /// For each cluster that something is imported from, whether any gateway has a usable path to it.
+    pub(crate) fn usable(&self, now: Instant) -> BTreeMap<String, bool> {
+        let mut all = BTreeMap::<String, bool>::new();
+        for (cluster, is_usable) in self.current(now).flat_map(|it| &it.usable) {
+            *all.entry(cluster.clone()).or_default() |= is_usable;
+        }
+        all
+    }
+
     fn current(&self, now: Instant) -> impl Iterator<Item = &Reach> {
         self.0.iter().filter(move |(_, until)| now < *until).map(|(reach, _)| reach)
     }
@@ -43,10 +52,23 @@ mod tests {
         let mut reach = GatewayReach::default();
         for (gateway, tenure, expected) in [("a", Some(9), 9), ("b", Some(9), 9), ("b", Some(7), 9), ("a", None, 7)] {
             let reached = tenure.map(|tenure| ("west".to_owned(), Reached { tenure }));
-            let report = Reach { gateway: gateway.to_owned(), reached: reached.into_iter().collect() };
+            let report =
+                Reach { gateway: gateway.to_owned(), reached: reached.into_iter().collect(), ..Reach::default() };
             reach.handle_report(report, interval, now);
             assert_eq!(reach.reached(now + 2 * interval)["west"].tenure, expected);
         }
         assert!(reach.reached(now + 3 * interval).is_empty());
+    }
+
+    #[test]
+    fn one_gateway_with_a_usable_path_is_enough() {
+        let (now, interval) = (Instant::now(), Duration::from_secs(5));
+        let mut reach = GatewayReach::default();
+        for (gateway, reaches_west) in [("a", true), ("b", false)] {
+            let usable = [("west".to_owned(), reaches_west), ("north".to_owned(), false)].into();
+            reach.handle_report(Reach { gateway: gateway.to_owned(), usable, ..Reach::default() }, interval, now);
+        }
+
+        assert_eq!(reach.usable(now), [("west".to_owned(), true), ("north".to_owned(), false)].into());
     }
 }

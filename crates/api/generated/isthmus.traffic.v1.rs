@@ -18,6 +18,12 @@ pub struct Reach {
         ::prost::alloc::string::String,
         Reached,
     >,
+    /// For each cluster that something is imported from, whether a path to it is usable. Gateways of 0.6.0 report none.
+    #[prost(btree_map = "string, bool", tag = "5")]
+    pub usable: ::prost::alloc::collections::BTreeMap<
+        ::prost::alloc::string::String,
+        bool,
+    >,
 }
 /// The instance of a cluster with the newest holder epoch.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

@@ -18,7 +18,7 @@ pub(crate) use encoded::RESOURCE_BYTES_MAX;
 pub use encoded::{EncodedResource, Encoding};
 pub use incoming::{accept_anonymous, accept_mtls};
 pub use rate_limits::{BucketHolder, RateLimitServer};
-pub use service::{ClientState, ConnectedClients, Server};
+pub use service::{ClientState, ConnectedClients, Server, Software};
 pub use session::{MAX_NAMES, Session, SyncProgress, Violation};
 pub use shared_limits::{Enforcer, SharedLimits};
 pub use snapshot::{AdmissionError, Peer, Snapshot};

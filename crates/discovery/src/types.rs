@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use tonic::metadata::MetadataMap;
+use tonic::metadata::{MetadataMap, MetadataValue};
 
 /// The prefix of every type URL; the message name follows.
 pub const TYPE_URL_PREFIX: &str = "type.isthmus.dev/isthmus.discovery.v1.";
@@ -23,6 +23,19 @@ pub(crate) fn announced_level(headers: &MetadataMap) -> u32 {
 /// Announces the level of this build.
 pub(crate) fn announce_level(headers: &mut MetadataMap) {
     headers.insert(LEVEL_HEADER, LEVEL.into());
+}
+
+/// The gRPC header with the client's version. Proxies of 0.6 send none.
+const VERSION_HEADER: &str = "isthmus-version";
+
+/// The version that the client announced, as far as it is known.
+pub(crate) fn announced_version(headers: &MetadataMap) -> String {
+    headers.get(VERSION_HEADER).and_then(|version| version.to_str().ok()).unwrap_or("0.6").to_owned()
+}
+
+/// Announces the version of this build.
+pub(crate) fn announce_version(headers: &mut MetadataMap) {
+    headers.insert(VERSION_HEADER, MetadataValue::from_static(env!("CARGO_PKG_VERSION")));
 }
 
 /// The name of the one `Mesh` resource.

@@ -1,4 +1,5 @@
-//! Which instances of other clusters answer this gateway. The hub gives their names to no newcomer (ADR 42).
+//! Which other clusters answer this gateway, for its agent's summary, and which of their instances do. The hub gives the
+//! names of those instances to no newcomer (ADR 42).
 
 use std::collections::BTreeMap;
 use std::time::Instant;
@@ -7,7 +8,7 @@ use api::traffic::{Reach, Reached};
 use mesh::model::HolderEpoch;
 use mesh::transport::ProbeReason;
 
-use super::Paths;
+use super::{Paths, cluster_states};
 
 impl Paths {
     pub(crate) fn reach(&self) -> Reach {
@@ -27,6 +28,8 @@ impl Paths {
             }
         }
 
-        Reach { gateway: self.context.name.clone(), reached }
+        let clusters = cluster_states::rows(&view, &self.rows(), identity::now_ms());
+        let usable = clusters.into_iter().filter_map(|row| Some((row.cluster, row.reachable?))).collect();
+        Reach { gateway: self.context.name.clone(), reached, usable }
     }
 }

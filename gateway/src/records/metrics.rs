@@ -195,6 +195,7 @@ pub(crate) struct Metrics {
     pub(crate) refused_streams: Family<TransportKindLabels, Counter>,
     pub(crate) datagrams: Family<DatagramLabels, Counter>,
     pub(crate) unmeshed_clients: Family<UnmeshedClientLabels, Counter>,
+    pub(crate) unidentified_clients: Counter,
     pub(crate) lanes: LaneMetrics,
 }
 
@@ -253,6 +254,11 @@ impl Metrics {
             unmeshed_clients: registry.make(
                 "isthmus_gateway_unmeshed_clients",
                 "Connections of clients without a sidecar, by the result of looking up their pod",
+            ),
+            unidentified_clients: registry.make(
+                "isthmus_gateway_unidentified_clients",
+                "Connections of clients without a sidecar whose pod was not found, although access to the service depends \
+                 on the pod",
             ),
             lanes: LaneMetrics::register(registry),
         }

@@ -72,6 +72,7 @@ fn a_proxy_is_waited_for_until_it_has_the_bundle_and_a_new_certificate() {
         identity: String::new(),
         certificate: Arc::from(crate::trust::own_svid::issue(ca, Duration::from_secs(60)).unwrap().chain()[0].as_ref()),
         level: 1,
+        software: discovery::server::Software { role: discovery::Role::Sidecar, version: String::new() },
         progress: [(discovery::Kind::Mesh, SyncProgress { acked_revision, ..SyncProgress::default() })].into(),
     };
     let mut proxies = Proxies::new(name("east"), start);

@@ -25,7 +25,7 @@ use super::metrics::Metrics;
 use super::session::{DiscoveryState, Session};
 use super::shared::Shared;
 use super::standby::{self, SharedCopy};
-use crate::types::{announce_level, announced_level};
+use crate::types::{announce_level, announce_version, announced_level};
 
 /// The largest response accepted.
 const MAX_MESSAGE: usize = 16 * 1024 * 1024;
@@ -299,6 +299,7 @@ async fn open_stream(
     let (requests, outgoing) = mpsc::unbounded_channel();
     let mut request = tonic::Request::new(UnboundedReceiverStream::new(outgoing));
     announce_level(request.metadata_mut());
+    announce_version(request.metadata_mut());
     let response = client.delta_aggregated_resources(request).await.map_err(Box::new)?;
     if announced_level(response.metadata()) < DISCOVERY_LEVEL_MIN {
         return Err(StreamEnd::OutdatedAgent);

@@ -22,7 +22,7 @@ use super::session::{MAX_UNKNOWN_TYPES, Session, SyncProgress};
 use super::snapshot::{Peer, Snapshot};
 use super::standby::StandbyServer;
 use crate::kind::Kind;
-use crate::types::{announce_level, announced_level};
+use crate::types::{Role, announce_level, announced_level, announced_version};
 
 /// The largest request accepted: 20,000 names with their versions fit.
 const MAX_MESSAGE: usize = 4 * 1024 * 1024;
@@ -40,8 +40,19 @@ pub struct ClientState {
     pub certificate: Arc<[u8]>,
     /// The client's [protocol level](crate::types::LEVEL).
     pub level: u32,
+    /// What it runs, by its own account.
+    pub software: Software,
     /// How far it has come with each kind.
     pub progress: BTreeMap<Kind, SyncProgress>,
+}
+
+/// The role and the version of a client.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Software {
+    /// The role in its node id.
+    pub role: Role,
+    /// Any text that the client has sent.
+    pub version: String,
 }
 
 /// The connected clients.
@@ -56,6 +67,15 @@ impl ConnectedClients {
     /// All clients that have a stream now.
     pub fn list(&self) -> Vec<ClientState> {
         self.clients.lock().values().cloned().collect()
+    }
+
+    /// How many of the clients run each software.
+    pub fn count_by_software(&self) -> BTreeMap<Software, u32> {
+        let mut counts = BTreeMap::new();
+        for client in self.clients.lock().values() {
+            *counts.entry(client.software.clone()).or_default() += 1;
+        }
+        counts
     }
 
     /// The node ids of the clients that were rejected lately because of their version.
@@ -77,13 +97,14 @@ struct ClientRegistration {
 }
 
 impl ClientRegistration {
-    fn update(&self, session: &Session, level: u32) {
+    fn update(&self, session: &Session, level: u32, version: &str) {
         let mut clients = self.clients.clients.lock();
         let state = clients.entry(self.id).or_insert_with(|| ClientState {
             node: session.peer().node.to_string(),
             identity: session.peer().identity.to_string(),
             certificate: Arc::clone(&self.certificate),
             level,
+            software: Software { role: session.peer().node.role, version: version.to_owned() },
             progress: BTreeMap::new(),
         });
         state.progress.extend(session.progress().iter().map(|(kind, progress)| (*kind, progress.clone())));
@@ -139,6 +160,7 @@ impl AggregatedDiscoveryService for Server {
         let peer = request.extensions().get::<ClientIdentity>().and_then(|client| client.0.clone());
         let peer = peer.ok_or_else(|| Status::unauthenticated("a client certificate is required"))?;
         let level = announced_level(request.metadata());
+        let version = announced_version(request.metadata());
         let (tx, rx) = responses::channel(IN_FLIGHT);
         let stream = ClientStream {
             requests: request.into_inner(),
@@ -149,6 +171,7 @@ impl AggregatedDiscoveryService for Server {
                 .clients
                 .register(peer.chain().first().map(|der| der.as_ref().into()).unwrap_or_default()),
             level,
+            version,
         };
         telemetry::spawn(stream.run(peer.id.clone()));
         let mut response = Response::new(rx);
@@ -166,6 +189,7 @@ struct ClientStream {
     registration: ClientRegistration,
     /// The client's [protocol level](crate::types::LEVEL).
     level: u32,
+    version: String,
 }
 
 impl ClientStream {
@@ -197,7 +221,7 @@ impl ClientStream {
                     return Ok(());
                 }
             }
-            self.registration.update(&session, self.level);
+            self.registration.update(&session, self.level, &self.version);
             tokio::select! {
                 request = self.requests.message() => match request {
                     Ok(Some(request)) => handle(&mut session, &request)?,

@@ -183,6 +183,7 @@ impl UnmeshedClientListeners {
 
         let result = client.as_ref().map_or_else(|why| why.as_str(), |_| "identified");
         metrics.unmeshed_clients.get_or_create(&UnmeshedClientLabels { result }).inc();
+        metrics.unidentified_clients.inc_by(u64::from(needs_pod && client.is_err()));
         if let (Err(why), true) = (&client, needs_pod)
             && let Some(State::Open { unidentified, .. }) = self.open().get_mut(key)
         {
