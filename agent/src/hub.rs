@@ -1,29 +1,33 @@
 //! The connection to the hub: find it, watch it, renew the lease. The agent works without it for any length of time.
 
 mod cadence;
+mod decisions;
 mod lease;
 mod lineage;
 mod membership;
 mod retry;
+mod summary;
 
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use backoff::Backoff;
-use hub_client::{HubClient, HubError, MemberFile};
+use hub_client::{HubClient, HubError, MemberFile, WatchPosition};
 use identity::{Credentials, Svid, TrustBundles};
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 use tokio_util::sync::CancellationToken;
 
-use crate::facts::{HubMirror, RemoteFacts};
+use crate::facts::HubMirror;
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
 pub(crate) use cadence::Cadence;
+use decisions::DecisionKeeper;
 pub(crate) use lease::LeaseKeeper;
 use membership::Membership;
 use retry::reset_backoff_if_unreachable;
 pub(crate) use retry::{BACKOFF, wait_for_retry};
+pub(crate) use summary::Summarizer;
 
 /// How often `hub.json` is polled before the cluster has joined.
 const JOIN_POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -35,8 +39,10 @@ pub(crate) struct HubConnector {
     pub(crate) configured_addresses: Vec<String>,
     pub(crate) svid: watch::Receiver<Option<Arc<Svid>>>,
     pub(crate) lease: LeaseKeeper,
+    pub(crate) summarizer: Summarizer,
+    /// Notified when a new watch has begun.
+    pub(crate) reconnected: Arc<Notify>,
     pub(crate) mirror: watch::Sender<Option<Arc<HubMirror>>>,
-    pub(crate) facts: watch::Receiver<Arc<RemoteFacts>>,
     pub(crate) metrics: Metrics,
     pub(crate) leadership: Leadership,
     pub(crate) shutdown: CancellationToken,
@@ -54,7 +60,14 @@ impl HubConnector {
     async fn maintain(self) {
         let membership = self.wait_until_joined().await;
         let client = membership.client.clone();
-        tokio::join!(self.lease.run(&client), membership.maintain(), self.watch(client.clone()));
+        let decisions = DecisionKeeper::load(&self.data_dir, self.leadership.clone()).await;
+
+        tokio::join!(
+            self.lease.run(&client),
+            membership.maintain(),
+            Box::pin(decisions.run(&client)),
+            self.watch(client.clone(), &decisions),
+        );
     }
 
     /// Waits until the cluster has joined and the client can be built.
@@ -91,15 +104,17 @@ impl HubConnector {
             svid: self.svid.clone(),
             leadership: self.leadership.clone(),
             metrics: self.metrics.clone(),
+            summarizer: self.summarizer.clone(),
+            reconnected: Arc::clone(&self.reconnected),
         })
     }
 
     /// Mirrors the hub for ever, resuming where it broke.
-    async fn watch(&self, client: HubClient) {
+    async fn watch(&self, client: HubClient, decisions: &DecisionKeeper) {
         let mut mirror = HubMirror::default();
         let mut backoff = BACKOFF;
         loop {
-            if let Err(error) = self.watch_once(&client, &mut mirror, &mut backoff).await {
+            if let Err(error) = self.watch_once(&client, decisions, &mut mirror, &mut backoff).await {
                 tracing::warn!(error = &error as &dyn std::error::Error, "the watch on the hub failed");
                 reset_backoff_if_unreachable(&error, &mut backoff);
             }
@@ -116,15 +131,23 @@ impl HubConnector {
     async fn watch_once(
         &self,
         client: &HubClient,
+        decisions: &DecisionKeeper,
         mirror: &mut HubMirror,
         backoff: &mut Backoff,
     ) -> Result<(), HubError> {
-        let position = self.facts.borrow().history.position(mirror);
+        let position = WatchPosition { revision: mirror.revision, history_id: mirror.history_id.clone() };
         let mut watch = client.resume(position).await?;
+        self.reconnected.notify_one();
         loop {
             let message = watch.next().await?;
+            // What a restored hub says before it has this member's decisions could undo one of them.
+            let first_revision = decisions.returned_to(&message.history_id).await?;
             backoff.reset();
             mirror.handle_message(message);
+            if mirror.revision < first_revision {
+                continue;
+            }
+
             self.metrics.watching(mirror.revision);
             self.mirror.send_replace(Some(Arc::new(mirror.clone())));
         }

@@ -29,7 +29,8 @@ impl HubBackup for BackupService {
 
     async fn backup(&self, request: Request<BackupRequest>) -> Result<Response<Self::BackupStream>, Status> {
         let caller = self.node.authorize(&request, Permission::Administer).await?;
-        let source = match request.into_inner().stale {
+        let is_stale = request.into_inner().stale;
+        let source = match is_stale {
             true => Source::Stale,
             false => self.node.barrier_for(&caller).await.map(|()| Source::Linearizable)?,
         };
@@ -38,7 +39,16 @@ impl HubBackup for BackupService {
         tracing::info!(target: "audit", actor = %caller.id, revision = backup.state.revision(), "taking a backup");
         let file = tokio::task::spawn_blocking(move || backup.encode(identity::sha256)).await;
         let file = file.map_err(|_| Status::internal("the backup could not be encoded"))?;
-        Ok(Response::new(Box::pin(tokio_stream::iter(chunks(file).map(Ok)))))
+
+        // A backup counts once its last chunk has been taken.
+        let metrics = self.node.inner.metrics.clone();
+        let end = std::iter::from_fn(move || {
+            if !is_stale {
+                metrics.observe_backup(now_ms() / 1000);
+            }
+            None
+        });
+        Ok(Response::new(Box::pin(tokio_stream::iter(chunks(file).chain(end).map(Ok)))))
     }
 }
 

@@ -1,6 +1,6 @@
 //! The hub's metrics.
 
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::gauge::Gauge;
@@ -25,6 +25,10 @@ pub(crate) struct Metrics {
     pub(crate) is_leader: Gauge,
     /// 1 while the node hears a leader, or as leader a quorum.
     pub(crate) has_quorum: Gauge,
+    /// The voting nodes.
+    pub(crate) voters: Gauge<u64, AtomicU64>,
+    /// The voting nodes that answer this node and can write.
+    pub(crate) available_voters: Gauge<u64, AtomicU64>,
     /// Elections in which this node stood.
     pub(crate) elections: Counter,
     /// The election timeout in effect, in seconds.
@@ -39,6 +43,8 @@ pub(crate) struct Metrics {
     pub(crate) disk_free: Gauge,
     /// 1 while the disk is too full to write.
     pub(crate) disk_full: Gauge,
+    /// When any node last served a backup, in Unix seconds.
+    pub(crate) last_backup: Gauge<u64, AtomicU64>,
 }
 
 impl Metrics {
@@ -59,6 +65,11 @@ impl Metrics {
                 "isthmus_hub_has_quorum",
                 "1 while this node is in contact with a leader, or is the leader of a quorum",
             ),
+            voters: registry.make("isthmus_hub_voters", "Voting nodes of the hub"),
+            available_voters: registry.make(
+                "isthmus_hub_available_voters",
+                "Voting nodes that answer this node and whose disk is not full, including this node",
+            ),
             elections: registry.make("isthmus_hub_elections", "Elections in which this node was a candidate"),
             election_timeout: registry.make("isthmus_hub_election_timeout_seconds", "Current election timeout"),
             voter_rtt: registry.make("isthmus_hub_voter_rtt_seconds", "Round-trip time to the farthest voter"),
@@ -66,6 +77,15 @@ impl Metrics {
             watches: registry.make("isthmus_hub_watches", "Agents that watch this node for changes"),
             disk_free: registry.make("isthmus_hub_disk_free_bytes", "Free bytes on the disk of the data directory"),
             disk_full: registry.make("isthmus_hub_disk_full", "1 while the disk is too full to write"),
+            last_backup: registry.make(
+                "isthmus_hub_last_backup_timestamp_seconds",
+                "Time at which any node last served a backup without `--stale`, in Unix seconds; 0 if none is on record",
+            ),
         }
+    }
+
+    /// Notes that a node has served a backup at this time, in Unix seconds.
+    pub(crate) fn observe_backup(&self, seconds: u64) {
+        self.last_backup.inner().fetch_max(seconds, Ordering::Relaxed);
     }
 }

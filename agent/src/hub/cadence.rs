@@ -18,8 +18,8 @@ impl Cadence {
         }
     }
 
-    /// The pause after a request for the hub's roots, outside a rotation. The hub forgets the agent's report after a minute,
-    /// and a rotation waits a minute by default.
+    /// The pause after a report, outside a rotation and while the summary does not change. The hub forgets the stored roots
+    /// after a minute, and a rotation waits a minute by default.
     pub(super) fn root_sync(self) -> Duration {
         match self {
             Self::Normal => Duration::from_secs(5),

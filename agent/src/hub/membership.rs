@@ -1,25 +1,29 @@
-//! Keeps `hub.json` up to date with the hub's addresses and roots.
+//! Reports to the hub, and keeps `hub.json` up to date with the hub's addresses and roots.
 //!
 //! The agent trusts the roots that the hub announces, but reports only those in the file. So what the hub is told outlives a
 //! restart, and holds for every agent of the cluster.
+//!
+//! Each report has the digest of the agent's summary, and the summary itself only if the hub may not have it.
 
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::hub::{HubRoots, SyncRootsRequest};
-use hub_client::{HubClient, HubError, MemberFile, MemberFileError, OwnInstance};
+use api::hub::{HubRoots, MemberSummary, SummaryReport, SyncRootsRequest};
+use hub_client::{HubClient, HubError, MemberFile, MemberFileError, OwnInstance, Standing, summary};
 use identity::{Svid, TrustBundles, root_hash, unix_ms};
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 use tokio::time::timeout;
 
-use super::Cadence;
+use super::{Cadence, Summarizer};
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
 use crate::state::{self, StateError};
 
 /// How often the file is compared with what is known, and how often the hub is asked while there are two roots.
 const SHORT_INTERVAL: Duration = Duration::from_secs(1);
+/// How often the summary is compared with the one that the hub has.
+const SUMMARY_INTERVAL: Duration = Duration::from_secs(2);
 
 #[derive(Debug, thiserror::Error)]
 enum UpdateError {
@@ -52,6 +56,17 @@ pub(super) struct Membership {
     pub(super) svid: watch::Receiver<Option<Arc<Svid>>>,
     pub(super) leadership: Leadership,
     pub(super) metrics: Metrics,
+    pub(super) summarizer: Summarizer,
+    /// Notified when a new watch has begun. Its node may have restarted, and lost the summary.
+    pub(super) reconnected: Arc<Notify>,
+}
+
+/// A summary has to be sent again if this changes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Edition {
+    digest: u64,
+    /// The hub ignores the summary of an instance that does not have the name.
+    standing: Standing,
 }
 
 /// The hub's roots and addresses in the agent's member file. The agent reports them to the hub, so that an operator
@@ -73,22 +88,53 @@ impl Membership {
     }
 
     async fn sync_roots(&self, announce: watch::Sender<Option<HubRoots>>, mut in_file: watch::Receiver<InFile>) {
+        let mut delivered = None;
         loop {
             let InFile { roots: stored_roots, addresses: stored_addresses } = in_file.borrow_and_update().clone();
             let is_rotating = stored_roots.len() > 1;
             let expires_at_ms = self.svid.borrow().as_ref().map_or(0, |svid| unix_ms(svid.not_after()));
             self.metrics.certificate_ends(expires_at_ms / 1000);
+
+            let content = self.summarizer.summarize();
+            let edition = self.edition_of(&content);
+            let content = (delivered != Some(edition)).then_some(content);
+            let summary = Some(SummaryReport { agent: self.summarizer.agent, digest: edition.digest, content });
+
             let client = self.client.clone().with_instance(&self.own.borrow().instance.id);
-            let answer = client.sync_roots(SyncRootsRequest { stored_roots, expires_at_ms, stored_addresses }).await;
-            let cadence = if answer.is_ok() { self.cadence } else { Cadence::Normal };
+            let answer =
+                client.sync_roots(SyncRootsRequest { stored_roots, expires_at_ms, stored_addresses, summary }).await;
+            let is_answered = answer.is_ok();
+            let cadence = if is_answered { self.cadence } else { Cadence::Normal };
             let interval = if is_rotating { SHORT_INTERVAL } else { cadence.root_sync() };
             match answer {
-                Ok(roots) => drop(announce.send_replace(Some(roots))),
+                Ok(answer) => {
+                    delivered = (!answer.wants_summary).then_some(edition);
+                    announce.send_replace(Some(answer.roots.unwrap_or_default()));
+                }
                 // The lease warns of a hub that is unavailable, and one of the first release has no such call.
                 Err(error) => tracing::debug!(%error, "failed to fetch the hub's roots"),
             }
-            let _ = timeout(interval, in_file.changed()).await;
+
+            tokio::select! {
+                _ = timeout(interval, in_file.changed()) => {}
+                () = self.summary_differs_from(delivered), if is_answered => {}
+                () = self.reconnected.notified() => delivered = None,
+            }
         }
+    }
+
+    /// Resolves after [`SUMMARY_INTERVAL`] at the earliest, which limits the rate of summaries.
+    async fn summary_differs_from(&self, delivered: Option<Edition>) {
+        loop {
+            tokio::time::sleep(SUMMARY_INTERVAL).await;
+            if delivered != Some(self.edition_of(&self.summarizer.summarize())) {
+                return;
+            }
+        }
+    }
+
+    fn edition_of(&self, content: &MemberSummary) -> Edition {
+        Edition { digest: summary::digest(content), standing: self.own.borrow().standing }
     }
 
     async fn follow_file(&self, mut announced: watch::Receiver<Option<HubRoots>>, in_file: watch::Sender<InFile>) {

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use discovery::server::ConnectedClients;
 use mesh::model::TrustDomain;
 use tokio::sync::watch;
 
@@ -10,7 +11,8 @@ use super::wiring::Wiring;
 use crate::exports::reconcile::Exporter;
 use crate::exports::shortfall::shortfall;
 use crate::facts::Importer;
-use crate::hub::{Cadence, HubConnector, LeaseKeeper};
+use crate::hub::{Cadence, HubConnector, LeaseKeeper, Summarizer};
+use crate::kubernetes::start::Cluster;
 use crate::traffic::GatewayReach;
 
 /// Starts the importer, the exporter and the connector. The returned channel says whether the hub responds.
@@ -18,6 +20,7 @@ pub(super) fn start(
     wiring: &Wiring<'_>,
     senders: HubSenders,
     reach: watch::Receiver<GatewayReach>,
+    clients: ConnectedClients,
 ) -> watch::Receiver<bool> {
     let Wiring { config, receivers, authority, metrics, leadership, stop, .. } = wiring;
     let (answers_tx, answers) = watch::channel(false);
@@ -65,7 +68,7 @@ pub(super) fn start(
         writer: senders.client,
         answers: answers_tx,
         mirror: receivers.mirror.clone(),
-        reach,
+        reach: reach.clone(),
         shortfall: Box::new(move |hub| {
             let own = Arc::clone(&signed_exports.borrow());
             let facts = Arc::clone(&facts.borrow());
@@ -84,8 +87,9 @@ pub(super) fn start(
         configured_addresses: config.hub_addresses.clone(),
         svid: wiring.svid.clone(),
         lease,
+        summarizer: summarizer(wiring, reach, clients),
+        reconnected: Arc::default(),
         mirror: senders.mirror,
-        facts: receivers.facts.clone(),
         metrics: metrics.clone(),
         leadership: leadership.clone(),
         shutdown: stop.clone(),
@@ -93,4 +97,19 @@ pub(super) fn start(
     telemetry::spawn(connector.run());
 
     answers
+}
+
+fn summarizer(wiring: &Wiring<'_>, reach: watch::Receiver<GatewayReach>, clients: ConnectedClients) -> Summarizer {
+    let receivers = &wiring.receivers;
+    Summarizer {
+        agent: wiring.cluster.map_or(0, |_| rand::random()),
+        authority: wiring.authority.clone(),
+        clients,
+        reach,
+        facts: receivers.facts.clone(),
+        trust: receivers.trust.clone(),
+        files: receivers.files.clone(),
+        objects: wiring.cluster.map(Cluster::objects),
+        compiled: receivers.compiled.clone(),
+    }
 }

@@ -6,11 +6,22 @@ use api::hub::hub_certificates_client::HubCertificatesClient as Rpc;
 use crate::client::HubClient;
 use crate::error::HubError;
 
+/// The largest answer with summaries.
+const SUMMARIES_MAX: usize = 64 * 1024 * 1024;
+
 impl HubClient {
-    /// Reports the roots that the calling cluster has stored, and returns those of a node; agents only.
-    pub async fn sync_roots(&self, request: pb::SyncRootsRequest) -> Result<pb::HubRoots, HubError> {
+    /// Reports the calling cluster's summary and stored roots, and returns the roots of a node; agents only.
+    pub async fn sync_roots(&self, request: pb::SyncRootsRequest) -> Result<pb::SyncRootsResponse, HubError> {
         let send = |channel, request| async move { Rpc::new(channel).sync_roots(self.of_instance(request)).await };
-        Ok(self.call_service(request, send).await?.roots.unwrap_or_default())
+        self.call_service(request, send).await
+    }
+
+    /// What the members have said about themselves lately. A node of 0.6.0 answers `Unimplemented`.
+    pub async fn list_summaries(&self) -> Result<Vec<pb::ListedSummary>, HubError> {
+        let send = |channel, request| async move {
+            Rpc::new(channel).max_decoding_message_size(SUMMARIES_MAX).list_summaries(request).await
+        };
+        Ok(self.call_service(pb::ListSummariesRequest {}, send).await?.members)
     }
 
     /// Has the key of a signing request certified as an operator's. Returns the chain, DER.
@@ -39,7 +50,9 @@ impl HubClient {
         &self,
         request: pb::ReportCertificatesRequest,
     ) -> Result<pb::ReportCertificatesResponse, HubError> {
-        let send = |channel, request| async move { Rpc::new(channel).report_certificates(request).await };
+        let send = |channel, request| async move {
+            Rpc::new(channel).max_decoding_message_size(SUMMARIES_MAX).report_certificates(request).await
+        };
         self.call_service(request, send).await
     }
 }

@@ -107,7 +107,7 @@ impl Consensus {
     }
 
     /// Whether a node answered lately.
-    pub(super) fn reaches(&self, id: NodeId) -> bool {
+    pub(crate) fn reaches(&self, id: NodeId) -> bool {
         id == self.id() || self.peers.contacts().answered_within(id, self.timing().quorum_timeout())
     }
 

@@ -86,6 +86,19 @@ impl Consensus {
             self.peers.set_timing(Timing::new(self.settings.timing, rtt));
             self.metrics.voter_rtt.set(rtt.as_secs_f64());
             self.metrics.election_timeout.set(self.timing().election_timeout.as_secs_f64());
+            self.report_voters();
         }
+    }
+
+    fn report_voters(&self) {
+        let is_disk_full = |id| match id == self.id() {
+            true => self.environment.disk_full().is_some(),
+            false => self.peers.contacts().is_disk_full(id),
+        };
+
+        let members = self.members();
+        let available = members.voter_ids().filter(|id| self.reaches(*id) && !is_disk_full(*id));
+        self.metrics.available_voters.set(available.count() as u64);
+        self.metrics.voters.set(members.voter_ids().count() as u64);
     }
 }

@@ -16,11 +16,13 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::files::{Identity, NodeFiles};
+use super::last_backup::LastBackupFile;
 use super::members::MemberBundles;
 use super::metrics::{CertificateMetrics, warnings};
 use super::own::OwnIdentity;
 use super::peers::Peers;
 use super::reports::AgentReports;
+use super::summary_exchange::SummaryExchange;
 use crate::config::Config;
 use crate::node::Node;
 use crate::storage::Replica;
@@ -34,6 +36,8 @@ const WARNING_INTERVAL: Duration = Duration::from_secs(3600);
 pub(crate) struct NodeTrust {
     pub(super) hub: TrustDomain,
     pub(super) peers: Peers,
+    pub(super) summaries: SummaryExchange,
+    last_backup: LastBackupFile,
     /// Locked while files are read and written; readers use `identity`.
     own: Mutex<OwnIdentity>,
     identity: watch::Sender<Identity>,
@@ -64,6 +68,8 @@ impl NodeTrust {
         let trust = Self {
             hub: TrustDomain::of_hub(&config.mesh_id),
             peers: Peers::new(Credentials::new(svid.subscribe(), bundles.subscribe())),
+            summaries: SummaryExchange::new(registry),
+            last_backup: LastBackupFile::new(&config.data_dir),
             own: Mutex::new(own),
             identity: watch::Sender::new(identity),
             svid,
@@ -80,7 +86,13 @@ impl NodeTrust {
 
     /// Runs until it is dropped.
     pub(crate) async fn run(self: Arc<Self>, node: Node) {
-        tokio::join!(self.follow_members(), self.renew(), self.spread_roots(&node));
+        tokio::join!(
+            self.follow_members(),
+            self.renew(),
+            self.spread_roots(&node),
+            Box::pin(self.summaries.run(&node, &self.peers)),
+            self.last_backup.follow(&node.inner.metrics),
+        );
     }
 
     /// TLS credentials that follow every change of the certificate or the roots.
@@ -96,6 +108,16 @@ impl NodeTrust {
     /// The hub's roots.
     pub(crate) fn roots(&self) -> pb::HubRoots {
         self.identity.borrow().roots.public.clone()
+    }
+
+    /// The private key of the issuing root, as PEM, if the node has it.
+    pub(crate) fn root_key_pem(&self) -> Option<String> {
+        Some(self.identity.borrow().roots.key.as_ref()?.pem.clone())
+    }
+
+    /// Resolves at each change of the node's certificate, which follows each change of the issuing root.
+    pub(crate) fn certificate_changes(&self) -> watch::Receiver<Option<Arc<Svid>>> {
+        self.svid.subscribe()
     }
 
     /// The bundle that a member has in the applied state.
@@ -182,7 +204,10 @@ impl NodeTrust {
         let mut changes = self.identity.subscribe();
         loop {
             for report in self.peers.reports(node, pb::ReportCertificatesRequest::default()).await {
-                self.observe_operator(report.answer.as_ref().map_or(0, |answer| answer.operator_expires_at_ms));
+                if let Ok(answer) = &report.answer {
+                    self.observe_operator(answer.operator_expires_at_ms);
+                    node.inner.metrics.observe_backup(answer.last_backup_seconds);
+                }
                 report.pass_on(&self.identity().roots).await;
             }
             let _ = tokio::time::timeout(CHECK_INTERVAL, changes.changed()).await;

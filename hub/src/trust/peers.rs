@@ -51,6 +51,20 @@ impl Peers {
         reports
     }
 
+    /// The summaries of the other nodes. Nodes that have not answered lately are skipped, so that operators do not wait.
+    pub(super) async fn summaries(&self, node: &Node) -> Vec<pb::AgentSummary> {
+        let (hub, members) = (TrustDomain::of_hub(&node.inner.mesh), node.replica().nodes());
+        let location = node.consensus().settings.location();
+        let request = pb::ReportCertificatesRequest { with_summaries: true, ..Default::default() };
+
+        let mut calls = JoinSet::new();
+        for (id, member) in members.iter().filter(|(id, _)| **id != node.id() && node.consensus().reaches(**id)) {
+            calls.spawn(ask(*id, self.client(member.api_from(location), &hub), request));
+        }
+        let answers = calls.join_all().await.into_iter().flat_map(|report| report.answer);
+        answers.flat_map(|answer| answer.summaries).collect()
+    }
+
     fn client(&self, address: &str, hub: &TrustDomain) -> Result<HubClient, HubError> {
         if let Some(known) = self.clients.lock().get(address) {
             return Ok(known.clone());

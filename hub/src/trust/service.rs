@@ -15,6 +15,7 @@ use super::certify::certify;
 use super::node_trust::NodeTrust;
 use super::reports;
 use super::roots::{Roots, RootsRefusal};
+use super::summaries::Receipt;
 use crate::node::Node;
 
 /// Room for two roots, a key, and the hashes of 3,000 rotations.
@@ -45,7 +46,8 @@ impl CertificateService {
     }
 
     async fn gather(&self) -> pb::ListCertificatesResponse {
-        let others = self.trust.peers.reports(&self.node, pb::ReportCertificatesRequest { with_clusters: true }).await;
+        let request = pb::ReportCertificatesRequest { with_clusters: true, ..Default::default() };
+        let others = self.trust.peers.reports(&self.node, request).await;
         let mut nodes = vec![self.own_certificate()];
         let mut reported = self.trust.reports().list(Instant::now());
         for other in others {
@@ -74,6 +76,8 @@ impl HubCertificates for CertificateService {
         let caller = self.node.authorize(&request, Permission::ActAsAgent).await?;
         let cluster = caller.clone().cluster()?;
         let (mut report, roots) = (request.into_inner(), self.trust.roots());
+        let summary = report.summary.take();
+
         // Only known roots and addresses are kept, which bounds what an agent can make a node store and an operator read.
         let known = roots.roots.iter().map(|root| root_hash(root)).chain(roots.former_issuers.last().cloned());
         let stored: Vec<String> = known.filter(|hash| report.stored_roots.contains(hash)).collect();
@@ -83,13 +87,23 @@ impl HubCertificates for CertificateService {
         report.stored_addresses = addresses;
 
         // What a copy has stored says nothing about the member.
+        let mut receipt = None;
         if caller
             .instance
             .is_none_or(|id| self.node.replica().read(|state| state.check_instance(&cluster, &id).is_ok()))
         {
+            receipt = summary.map(|summary| self.trust.summaries.handle_report(&self.node, &cluster, summary));
             self.trust.reports().insert(cluster, report, Instant::now());
         }
-        Ok(Response::new(pb::SyncRootsResponse { roots: Some(roots) }))
+
+        let wants_summary = matches!(receipt, Some(Receipt::Unknown | Receipt::TooFrequent));
+        Ok(Response::new(pb::SyncRootsResponse { roots: Some(roots), wants_summary }))
+    }
+
+    async fn list_summaries(&self, request: Request<pb::ListSummariesRequest>) -> Answer<pb::ListSummariesResponse> {
+        self.node.authorize(&request, Permission::Inspect).await?;
+        self.trust.summaries.copy_from_peers(&self.node, &self.trust.peers).await;
+        Ok(Response::new(pb::ListSummariesResponse { members: self.trust.summaries.list(&self.node) }))
     }
 
     async fn renew_operator(&self, request: Request<pb::RenewOperatorRequest>) -> Answer<pb::RenewOperatorResponse> {
@@ -141,11 +155,13 @@ impl HubCertificates for CertificateService {
         request: Request<pb::ReportCertificatesRequest>,
     ) -> Answer<pb::ReportCertificatesResponse> {
         self.node.authorize(&request, Permission::ActAsNode).await?;
-        let with_clusters = request.get_ref().with_clusters;
+        let pb::ReportCertificatesRequest { with_clusters, with_summaries } = request.into_inner();
         Ok(Response::new(pb::ReportCertificatesResponse {
             node: Some(self.own_certificate()),
             clusters: if with_clusters { self.trust.reports().list(Instant::now()) } else { Vec::new() },
             operator_expires_at_ms: self.trust.operator_not_after().map_or(0, unix_ms),
+            summaries: if with_summaries { self.trust.summaries.copies(&self.node) } else { Vec::new() },
+            last_backup_seconds: self.node.inner.metrics.last_backup.get(),
         }))
     }
 }

@@ -42,7 +42,7 @@ async fn an_agent_only_learns_the_roots() {
     let hub = Hub::start(Setup { nodes: 1, ..Setup::default() }).await;
     let root = RootDirectory::new(hub.directory.path(), &hub.operator.mesh_id).issuer().unwrap();
     let agent = hub.join("east").await.client;
-    assert_eq!(agent.sync_roots(pb::SyncRootsRequest::default()).await.unwrap().roots, [root.der()]);
+    assert_eq!(agent.sync_roots(pb::SyncRootsRequest::default()).await.unwrap().roots.unwrap().roots, [root.der()]);
     let refusals = [
         agent.renew_operator(identity::KeyRequest::generate().unwrap().csr_der()).await.unwrap_err(),
         agent.set_roots(request(1, &[&root], &[])).await.unwrap_err(),

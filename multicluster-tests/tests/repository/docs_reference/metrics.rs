@@ -100,7 +100,12 @@ const SECTIONS: [Section; 10] = [
             "crates/discovery/src/server/rate_limits.rs",
         ],
     },
-    Section { title: "Hub", introduction: "", files: &["hub/src/metrics.rs", "hub/src/trust/metrics.rs"] },
+    Section {
+        title: "Hub",
+        introduction: "Each node counts the [summaries](../operations/clusters.md#member-summaries) of all members, so \
+                       use `max` over the nodes. No label\nnames a member.",
+        files: &["hub/src/metrics.rs", "hub/src/trust/metrics.rs", "hub/src/trust/member_metrics.rs"],
+    },
 ];
 
 struct Metric {
