@@ -2,6 +2,7 @@
 //!
 //! A row is `ok` only if its probe passed the hop that it names. A hop that cannot be tested is a warning.
 
+mod claims;
 mod exported_hosts;
 mod gateways;
 mod hops;
@@ -31,7 +32,7 @@ use crate::output::{self, Table, note};
 pub(super) async fn run(context: &Context, is_production: bool) -> Result<u8> {
     if !context.has_installation() {
         context.operator().map(drop).or_else(|_| context.require_clusters())?;
-        note("only the hub is checked; select the clusters with --context or --installation");
+        note("members are judged by their summaries; to probe clusters, select them with --context or --installation");
     }
 
     let installation = context.readable_clusters().await?;

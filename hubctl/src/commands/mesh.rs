@@ -1,7 +1,10 @@
 //! `hubctl clusters|services|exports|gateways`: the state of the hub, read linearizably.
 
+mod leases;
+pub(super) mod member_state;
 pub(super) mod reachability;
 pub(super) mod standing;
+pub(super) mod summaries;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
@@ -11,7 +14,7 @@ use ::mesh::model::{ClusterExport, ClusterName, MergedExport, Scope, merge_expor
 use admin_api::agent::{Condition, GetExports};
 use admin_api::gateway::GetListeners;
 use anyhow::{Context as _, Result};
-use api::hub::{Address, Cluster, Drain, Kind, Lease, ReadRequest, Resource};
+use api::hub::{Address, Cluster, Drain, Kind, ReadRequest, Resource};
 use api::trust::{Export, GatewaySet, Port, Signed};
 use hint::Hint;
 use hub_client::{HubClient, SignedBundle};
@@ -23,7 +26,10 @@ use serde_json::{Value, json};
 use crate::context::Context;
 use crate::installation::Installation;
 use crate::output::{self, Table};
+pub(super) use leases::Leases;
+use member_state::MemberState;
 use reachability::{ClusterReachability, Observations};
+use summaries::{Summaries, Summary};
 
 static MEMBER_COLUMNS: [&str; 9] =
     ["CLUSTER", "TRUST DOMAIN", "STATE", "LEASE", "DRAIN", "GATEWAYS", "EXPORTS", "JOINED", "SCOPE"];
@@ -61,8 +67,7 @@ pub(super) async fn lease_is_live(client: Result<HubClient, String>, cluster: &s
     let request = ReadRequest { kind: Kind::Lease.into(), cluster: cluster.to_owned(), stale: false };
     let read = client?.with_deadline(Duration::from_secs(2)).read(request).await;
     let resources = read.map_err(|error| format!("its lease is not known: {error}"))?.resources;
-    let leases = of_kind::<Lease>(&resources, Kind::Lease).map_err(|error| format!("{error:#}"))?;
-    Ok(leases.iter().any(|(.., lease)| lease.live))
+    Ok(Leases::among(&resources).map_err(|error| format!("{error:#}"))?.is_valid(cluster))
 }
 
 /// The names of the member clusters.
@@ -112,7 +117,11 @@ pub(super) struct MemberRow {
     trust_domain: String,
     #[serde(flatten)]
     reachability: ClusterReachability,
+    /// For people.
     lease: String,
+    lease_valid: bool,
+    /// Unix milliseconds: now while the lease is valid, and otherwise when it expired.
+    last_contact_at_ms: Option<u64>,
     drain: String,
     gateways: usize,
     exports: usize,
@@ -125,12 +134,14 @@ pub(super) struct MemberRow {
     /// Why its Kubernetes API could not be read.
     #[serde(skip_serializing_if = "Option::is_none")]
     unreadable: Option<String>,
+    summary: Option<Summary>,
 }
 
 pub(super) async fn clusters(context: &Context) -> Result<u8> {
     let installation = context.readable_clusters().await?;
-    let (resources, observations) = tokio::join!(read(context), reachability::observe(&installation.clusters));
-    let mut rows = member_rows(&resources?, observations)?;
+    let (resources, summaries, observations) =
+        tokio::join!(read(context), Box::pin(summaries::read(context)), reachability::observe(&installation.clusters));
+    let mut rows = member_rows(&resources?, observations, &summaries)?;
     for row in &mut rows {
         row.unreadable =
             installation.unreadable.iter().find(|it| it.cluster == row.cluster).map(|it| it.message.clone());
@@ -155,40 +166,54 @@ pub(super) async fn clusters(context: &Context) -> Result<u8> {
     for row in &rows {
         standing::copies_problem(&row.cluster, &row.copies).inspect(|it| output::note(&format!("warning: {it}")));
     }
+    if rows.iter().any(|row| row.reachability.state == MemberState::Unknown) {
+        output::note(
+            "hint: a state is `unknown` if recent summaries do not show it; `hubctl check` says what is missing",
+        );
+    }
     Ok(0)
 }
 
-pub(super) fn member_rows(resources: &[Resource], mut observations: Observations) -> Result<Vec<MemberRow>> {
-    let leases: BTreeMap<String, Lease> = of_kind::<Lease>(resources, Kind::Lease)?
-        .into_iter()
-        .map(|(cluster, _, lease)| (if lease.cluster.is_empty() { cluster } else { lease.cluster.clone() }, lease))
-        .collect_tree();
-    let gateways = signed::<GatewaySet>(resources, Kind::Gateways)?;
-    let exports = signed::<Export>(resources, Kind::Export)?;
-    let drains = of_kind::<Drain>(resources, Kind::Drain)?;
+pub(super) fn member_rows(
+    resources: &[Resource],
+    mut observations: Observations,
+    summaries: &Summaries,
+) -> Result<Vec<MemberRow>> {
+    let leases = Leases::among(resources)?;
     let clusters = of_kind::<Cluster>(resources, Kind::Cluster)?;
+    let drains = of_kind::<Drain>(resources, Kind::Drain)?;
+    let drains: BTreeMap<_, _> = drains.into_iter().map(|(cluster, _, drain)| (cluster, drain)).collect_tree();
+    let gateways = signed::<GatewaySet>(resources, Kind::Gateways)?;
+    let gateways: BTreeMap<_, _> =
+        gateways.into_iter().map(|(name, set)| (name, set.all_gateways().len())).collect_tree();
+    let mut exports: BTreeMap<String, usize> = BTreeMap::new();
+    for (cluster, _) in signed::<Export>(resources, Kind::Export)? {
+        *exports.entry(cluster).or_default() += 1;
+    }
+
     // A cluster that has left still observes, but reaches nothing.
     observations.retain(|from, _| clusters.iter().any(|(.., cluster)| cluster.name == *from));
+    reachability::add_claims(&mut observations, summaries, |name| leases.is_valid(name));
+
+    let now_ms = identity::now_ms();
     let row = |(.., record): (String, String, Cluster)| {
         let scope = record.restriction();
         let copies = record.copies().map(ToString::to_string).collect();
         let Cluster { name, trust_domain, joined_at_ms, .. } = record;
         let lease = leases.get(&name);
-        let drain = drains.iter().find(|(cluster, ..)| *cluster == name).map(|(.., drain)| drain);
         MemberRow {
-            reachability: reachability::evaluate(&name, lease.is_some_and(|lease| lease.live), &observations),
+            reachability: reachability::evaluate(&name, leases.is_valid(&name), &observations),
             lease: match lease {
                 Some(lease) if lease.live => "live".to_owned(),
                 Some(lease) => format!("stale since {}", format_relative_time(lease.changed_at_ms)),
                 None => "never".to_owned(),
             },
-            drain: drain.map(|drain| drain_status(drain, identity::now_ms())).unwrap_or_default(),
-            gateways: gateways
-                .iter()
-                .filter(|(cluster, _)| *cluster == name)
-                .map(|(_, set)| set.all_gateways().len())
-                .sum(),
-            exports: exports.iter().filter(|(cluster, _)| *cluster == name).count(),
+            lease_valid: leases.is_valid(&name),
+            last_contact_at_ms: lease.map(|lease| if lease.live { now_ms } else { lease.changed_at_ms }),
+            drain: drains.get(&name).map(|drain| drain_status(drain, now_ms)).unwrap_or_default(),
+            gateways: gateways.get(&name).copied().unwrap_or(0),
+            exports: exports.get(&name).copied().unwrap_or(0),
+            summary: summaries.get(&name).cloned(),
             cluster: name,
             trust_domain,
             joined_at_ms,

@@ -4,5 +4,6 @@ mod console;
 mod culprits;
 mod labels;
 mod live;
+mod summaries;
 mod telemetry;
 mod tracing;

@@ -15,6 +15,7 @@ mod floods;
 mod hang;
 mod history;
 mod isolation;
+mod many_sites;
 mod routine;
 mod scopes;
 mod shared_limits;

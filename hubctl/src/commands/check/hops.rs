@@ -8,8 +8,11 @@ use futures_util::future::join_all;
 use mesh::CollectTree as _;
 
 use super::super::mesh::standing::Standing;
+use super::super::mesh::summaries;
 use super::probe::{Check, PROBE_TIMEOUT, Verdict, unanswered};
-use super::{exported_hosts, gateways, hub, members, paths, requests, source, states, unmeshed_clients, versions};
+use super::{
+    claims, exported_hosts, gateways, hub, members, paths, requests, source, states, unmeshed_clients, versions,
+};
 use crate::context::Context;
 use crate::installation::{Cluster, Import, Installation, Listener};
 
@@ -28,17 +31,21 @@ pub(super) async fn checks(context: &Context, installation: &Installation) -> Ve
         checks.push(versions::of_clusters(installation.clusters.clone()));
     }
 
-    let (standing, mut imports, records, hosts) = tokio::join!(
+    let (standing, leases, summaries, mut imports, records, hosts) = tokio::join!(
         Box::pin(states::standing(context, installation)),
+        Box::pin(states::leases(context)),
+        Box::pin(summaries::read(context)),
         installation.imports(),
         members::records(context),
         Box::pin(exported_hosts::checks(&installation.clusters))
     );
     imports.retain(|import| members::is_in_scope(&records, import));
 
-    checks.extend(Box::pin(members::checks(&records, &installation.clusters)).await);
+    checks.extend(Box::pin(members::checks(&records, &installation.clusters, leases.as_ref().ok())).await);
+    checks.extend(Box::pin(members::restore_checks(context)).await);
     checks.extend(Box::pin(super::join_entries::checks(context, &records)).await);
-    checks.extend(states::checks(context, installation, &standing));
+    checks.extend(states::checks(installation, &standing, &leases, &summaries));
+    checks.extend(claims::checks(&summaries, &installation.clusters));
     checks.extend(hosts);
     checks.extend(between_clusters(&installation.clusters, &imports, &standing));
     let of_clients = installation.clusters.iter().map(unmeshed_clients::checks);

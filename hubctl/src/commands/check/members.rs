@@ -1,4 +1,4 @@
-//! Copies of members, and whether scopes are enforced.
+//! Copies of members, whether scopes are enforced, and what has come back after a restore.
 
 use std::collections::BTreeMap;
 use std::future::ready;
@@ -9,6 +9,8 @@ use mesh::CollectTree as _;
 use mesh::model::ScopeRecord;
 
 use super::probe::{Check, PROBE_TIMEOUT, Verdict};
+use crate::commands::hub::decisions::{self, Report};
+use crate::commands::mesh::Leases;
 use crate::commands::mesh::standing::copies_problem;
 use crate::commands::scope::enforcement;
 use crate::context::Context;
@@ -20,8 +22,18 @@ pub(super) async fn records(context: &Context) -> Vec<Record> {
     crate::commands::mesh::records(&hub.with_deadline(PROBE_TIMEOUT)).await.unwrap_or_default()
 }
 
+/// Only a hub that was restored has these rows.
+pub(super) async fn restore_checks(context: &Context) -> Vec<Check> {
+    let Ok(hub) = context.hub() else { return Vec::new() };
+    let recovery = hub.with_deadline(PROBE_TIMEOUT).recovery().await.unwrap_or_default();
+
+    let Report { settled, open } = decisions::report(&recovery, identity::now_ms());
+    let rows = [settled.map(|it| (Verdict::Ok, it)), open.map(|it| (Verdict::Warn, hint::one_line(&it)))];
+    rows.into_iter().flatten().map(|row| Check::judged("hub: restore".to_owned(), ready(row))).collect()
+}
+
 /// Only a mesh with copies or scopes has these rows.
-pub(super) async fn checks(records: &[Record], clusters: &[Cluster]) -> Vec<Check> {
+pub(super) async fn checks(records: &[Record], clusters: &[Cluster], leases: Option<&Leases>) -> Vec<Check> {
     let row = |hop: String, verdict: Verdict, seen: String| Check::judged(hop, ready((verdict, seen)));
     let mut checks = Vec::new();
     for record in records {
@@ -37,7 +49,7 @@ pub(super) async fn checks(records: &[Record], clusters: &[Cluster]) -> Vec<Chec
     let restored = enforcement::some_of(&Vec::from_iter(restored.map(|it| it.name.clone())));
     if !restored.is_empty() {
         let seen = format!(
-            "the rights of {restored} come from a backup of the hub and may have been narrowed since, so they gain no peers; hint: run `hubctl cluster \
+            "the rights of {restored} come from a restore by 0.6.0, and may have been narrowed since its backup; hint: run `hubctl cluster \
              scope` for each, with all four lists or --unrestricted"
         );
         checks.push(row("clusters: restored scopes".to_owned(), Verdict::Warn, seen));
@@ -45,7 +57,10 @@ pub(super) async fn checks(records: &[Record], clusters: &[Cluster]) -> Vec<Chec
     let peers = records.iter().filter_map(|it| Some(enforcement::peers(&it.name, &it.restriction()?, records)));
     let peers: BTreeMap<_, _> = peers.flatten().map(|it| (&it.name, it)).collect_tree();
     if !peers.is_empty() {
-        let gaps = enforcement::gaps(peers.into_values().collect(), clusters).await;
+        let mut gaps = enforcement::gaps(peers.into_values().collect(), clusters).await;
+        if let Some(leases) = leases {
+            gaps.judge_by_leases(leases);
+        }
         let mut found = Vec::from_iter(gaps.doubts().into_iter().map(|it| (Verdict::Warn, it)));
         if found.is_empty() {
             found.push((Verdict::Ok, "enforced by all connected proxies".to_owned()));

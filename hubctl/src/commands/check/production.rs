@@ -17,6 +17,7 @@ use mesh::model::SYSTEM_NAMESPACE;
 
 use super::probe::{Finding, PROBE_TIMEOUT, Verdict};
 use crate::commands::mesh::records;
+use crate::commands::scope::enforcement::some_of;
 use crate::context::Context;
 use crate::hub_nodes::membership::Membership;
 use crate::hub_nodes::tolerance::Tolerance;
@@ -103,7 +104,7 @@ async fn scopes(hub: Result<HubClient>, installation: &Installation) -> Result<J
         true => (Verdict::Ok, "only the checked clusters can have all rights".to_owned()),
         false => (
             Verdict::Warn,
-            format!("other members have all rights: {}; hint: see `hubctl cluster scope`", open.join(", ")),
+            format!("other members have all rights: {}; hint: see `hubctl cluster scope`", some_of(&open)),
         ),
     })
 }

@@ -11,6 +11,7 @@ use tokio::task::JoinSet;
 
 use super::super::proxy_status::{proxies, version};
 use super::probe::{Check, PROBE_TIMEOUT, Verdict};
+use crate::commands::mesh::summaries::Summaries;
 use crate::commands::scope::enforcement::some_of;
 use crate::installation::{Cluster, Listener};
 
@@ -124,6 +125,19 @@ pub(super) fn of_clusters(clusters: Vec<Cluster>) -> Check {
         }
         versions.judge()
     })
+}
+
+/// The versions that members report. That is a claim, so it is a warning at most.
+pub(super) fn of_summaries(summaries: &Summaries) -> Check {
+    let mut versions = Versions::default();
+    for (name, summary) in summaries {
+        for version in BTreeSet::from_iter(summary.versions.iter().map(|it| &it.version)) {
+            versions.add(version.clone(), name.clone());
+        }
+    }
+
+    let (verdict, detail) = versions.judge();
+    Check::judged("members: versions", std::future::ready((verdict.min(Verdict::Warn), detail)))
 }
 
 async fn version_of(admin: Listener) -> Option<String> {

@@ -1,16 +1,18 @@
-//! Which other clusters each cluster reaches, and which it has revoked.
+//! Which other clusters each cluster reaches and trusts, by its own processes or by its summary.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
 
-use ::mesh::model::{ClusterState, cluster_state};
 use admin_api::agent::GetRevocations;
 use admin_api::gateway::{ClusterRow, GetClusters};
 use futures_util::future::join_all;
 use serde::Serialize;
 
-use crate::installation::Cluster;
+use super::member_state::{Evidence, MemberState, member_state};
+use super::summaries::Summaries;
+use crate::commands::scope::enforcement::some_of;
+use crate::installation::{Cluster, ForwardError};
 
 const ADMIN_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -24,31 +26,56 @@ pub(in crate::commands) struct Observed {
     pub(in crate::commands) reachable: BTreeMap<String, bool>,
     /// Those that are outbound-only like itself, and have no relay in common with it.
     pub(in crate::commands) lacking_relay: BTreeSet<String>,
-    /// The cluster names and SPIFFE IDs on its revocation list, which the hub does not know.
+    /// The cluster names and SPIFFE IDs on its revocation list. A summary has only the names of members.
     pub(in crate::commands) revoked: Vec<String>,
     /// The clusters whose CAs this cluster's proxies trust; `None` if its agent did not answer.
     pub(in crate::commands) trusted: Option<Vec<String>>,
+    /// Whether a gateway has answered `hubctl`; `None` if nothing shows whether its gateways run.
+    pub(in crate::commands) has_running_gateway: Option<bool>,
+    pub(in crate::commands) has_summary: bool,
+    /// The members whose CAs it has not accepted, by its summary.
+    pub(in crate::commands) not_accepted: BTreeSet<String>,
 }
 
-/// The state of a cluster, and who cannot reach it.
+impl Observed {
+    /// Whether `reachable` comes from the gateways themselves, and not from a summary.
+    pub(in crate::commands) fn is_first_hand(&self) -> bool {
+        self.has_running_gateway == Some(true)
+    }
+
+    fn distrusts(&self, cluster: &str) -> bool {
+        self.not_accepted.contains(cluster) || self.revoked.iter().any(|revoked| revoked == cluster)
+    }
+}
+
+/// The state of a cluster, and who cannot reach it or does not trust it.
 #[derive(Debug, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(in crate::commands) struct ClusterReachability {
-    pub(in crate::commands) state: ClusterState,
+    pub(in crate::commands) state: MemberState,
     pub(in crate::commands) unreachable_from: Vec<String>,
     pub(in crate::commands) revoked_by: Vec<String>,
+    pub(in crate::commands) not_accepted_by: Vec<String>,
 }
 
-/// `live (unreachable from north)`, or `revoked by east`.
+/// `live (unreachable from north)`, `rejected (not accepted by east)`, or `revoked by east`.
 impl fmt::Display for ClusterReachability {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut remarks = Vec::new();
+        if !self.unreachable_from.is_empty() && !matches!(self.state, MemberState::Unreachable | MemberState::Dead) {
+            remarks.push(format!("unreachable from {}", some_of(&self.unreachable_from)));
+        }
+        if !self.not_accepted_by.is_empty() {
+            remarks.push(format!("not accepted by {}", some_of(&self.not_accepted_by)));
+        }
+
         let mut parts = Vec::new();
         if !self.revoked_by.is_empty() {
-            parts.push(format!("revoked by {}", self.revoked_by.join(", ")));
+            parts.push(format!("revoked by {}", some_of(&self.revoked_by)));
         }
-        if self.state.is_used() && !self.unreachable_from.is_empty() {
-            parts.push(format!("{} (unreachable from {})", self.state, self.unreachable_from.join(", ")));
-        } else if parts.is_empty() || self.state != ClusterState::Live {
+        if !remarks.is_empty() {
+            parts.push(format!("{} ({})", self.state, remarks.join("; ")));
+        } else if parts.is_empty() || !matches!(self.state, MemberState::Live | MemberState::Rejected) {
             parts.push(self.state.to_string());
         }
         f.write_str(&parts.join("; "))
@@ -57,31 +84,57 @@ impl fmt::Display for ClusterReachability {
 
 /// Queries every gateway and agent of these clusters.
 pub(in crate::commands) async fn observe(clusters: &[Cluster]) -> Observations {
+    let observed = join_all(clusters.iter().map(observe_cluster)).await;
     let mut observations = Observations::new();
-    let (mut names, mut asked) = (Vec::new(), Vec::new());
-    for cluster in clusters {
-        for gateway in &cluster.gateways {
-            names.push(cluster.name.clone());
-            asked.push(gateway.admin.get_document(&GetClusters, ADMIN_TIMEOUT));
-        }
-    }
-    let lists = clusters.iter().map(|cluster| cluster.agent.get_document(&GetRevocations, ADMIN_TIMEOUT));
-    let (answers, lists) = tokio::join!(join_all(asked), join_all(lists));
-    for (cluster, list) in clusters.iter().zip(lists) {
-        let observed = observations.entry(cluster.name.clone()).or_default();
-        if let Some(served) = list.unwrap_or_default().served {
-            observed.revoked = served.subjects;
-            observed.trusted = Some(served.trusted_clusters);
-        }
-    }
-    for (name, answer) in names.into_iter().zip(answers) {
-        add(observations.entry(name).or_default(), &answer.unwrap_or_default());
-    }
+    observations.extend(clusters.iter().map(|cluster| cluster.name.clone()).zip(observed));
     observations
+}
+
+async fn observe_cluster(cluster: &Cluster) -> Observed {
+    let asked = cluster.gateways.iter().map(|gateway| gateway.admin.get_document(&GetClusters, ADMIN_TIMEOUT));
+    let (answers, list) = tokio::join!(join_all(asked), cluster.agent.get_document(&GetRevocations, ADMIN_TIMEOUT));
+
+    let mut observed = Observed::default();
+    answers.iter().flatten().for_each(|rows| add(&mut observed, rows));
+
+    // A port-forward that fails says nothing about the pod.
+    let is_down = |error: &anyhow::Error| !error.downcast_ref().is_some_and(ForwardError::is_inconclusive);
+    let are_gateways_down = !answers.is_empty() && answers.iter().all(|it| it.as_ref().is_err_and(is_down));
+    if are_gateways_down && list.as_ref().is_err_and(is_down) {
+        observed.has_running_gateway = Some(false);
+    }
+
+    if let Some(served) = list.unwrap_or_default().served {
+        observed.revoked = served.subjects;
+        observed.trusted = Some(served.trusted_clusters);
+    }
+    observed
+}
+
+/// Fills in what the members' processes have not told `hubctl` themselves. The summary of a member whose lease has
+/// expired is outdated, and adds nothing.
+pub(in crate::commands) fn add_claims(
+    observations: &mut Observations,
+    summaries: &Summaries,
+    has_valid_lease: impl Fn(&str) -> bool,
+) {
+    for (name, summary) in summaries.iter().filter(|(name, _)| has_valid_lease(name)) {
+        let observed = observations.entry(name.clone()).or_default();
+        observed.has_summary = true;
+        observed.not_accepted.extend(summary.not_accepted.iter().cloned());
+        if observed.trusted.is_none() {
+            observed.revoked.clone_from(&summary.revoked);
+        }
+        if !observed.is_first_hand() {
+            observed.reachable.extend(summary.unreachable.iter().map(|peer| (peer.clone(), false)));
+            observed.reachable.extend(summary.reachable.iter().map(|peer| (peer.clone(), true)));
+        }
+    }
 }
 
 /// One gateway that reaches a cluster is enough.
 fn add(observed: &mut Observed, rows: &[ClusterRow]) {
+    observed.has_running_gateway = Some(true);
     for row in rows {
         observed.lacking_relay.extend(row.lacks_relay.then(|| row.cluster.clone()));
         if let Some(reachable) = row.reachable {
@@ -90,21 +143,41 @@ fn add(observed: &mut Observed, rows: &[ClusterRow]) {
     }
 }
 
-/// A cluster is reachable if any other one reaches it; those that do not are listed.
+/// Collects what all clusters say about one of them, and has its state decided.
 pub(in crate::commands) fn evaluate(
     cluster: &str,
-    lease_live: bool,
+    has_valid_lease: bool,
     observations: &Observations,
 ) -> ClusterReachability {
-    let reports = observations.iter().filter_map(|(from, observed)| Some((from, *observed.reachable.get(cluster)?)));
-    let (reaching, not): (Vec<_>, Vec<_>) = reports.partition(|(_, reachable)| *reachable);
-    let reachable = match (reaching.is_empty(), not.is_empty()) {
-        (true, true) => None,
-        (empty, _) => Some(!empty),
+    let own = observations.get(cluster);
+    let mut evidence = Evidence {
+        has_valid_lease,
+        is_heard: own.is_some_and(|own| own.has_summary || own.trusted.is_some() || own.is_first_hand()),
+        has_running_gateway: own.and_then(|own| own.has_running_gateway),
+        ..Evidence::default()
     };
-    let unreachable_from = not.into_iter().map(|(from, _)| from.clone()).collect();
+
+    let (mut unreachable_from, mut not_accepted_by) = (Vec::new(), Vec::new());
+    for (from, observed) in observations {
+        not_accepted_by.extend(observed.not_accepted.contains(cluster).then(|| from.clone()));
+        match observed.reachable.get(cluster) {
+            Some(true) => {
+                evidence.is_reached = Some(true);
+                evidence.is_heard |= observed.is_first_hand();
+            }
+            // A member that the cluster does not trust is not meant to reach it.
+            Some(false) if !observed.is_first_hand() && own.is_some_and(|own| own.distrusts(from)) => {}
+            Some(false) => {
+                evidence.is_reached.get_or_insert(false);
+                unreachable_from.push(from.clone());
+            }
+            None => {}
+        }
+    }
+
     let revoked_by = revoked_by(cluster, observations);
-    ClusterReachability { state: cluster_state(lease_live, reachable), unreachable_from, revoked_by }
+    evidence.is_distrusted = !revoked_by.is_empty() || !not_accepted_by.is_empty();
+    ClusterReachability { state: member_state(&evidence), unreachable_from, revoked_by, not_accepted_by }
 }
 
 /// The clusters that have revoked a cluster or a SPIFFE ID.
@@ -117,6 +190,7 @@ pub(in crate::commands) fn revoked_by(subject: &str, observations: &Observations
 mod tests {
     use serde_json::{from_value, json};
 
+    use super::super::summaries::Summary;
     use super::*;
 
     #[test]
@@ -134,6 +208,38 @@ mod tests {
         observations.remove("east");
         assert_eq!(evaluate("west", true, &observations).to_string(), "unreachable");
         assert_eq!(evaluate("west", false, &observations).to_string(), "dead");
-        assert_eq!(evaluate("south", false, &observations).to_string(), "stale");
+        assert_eq!(evaluate("south", false, &observations).to_string(), "unknown");
+    }
+
+    /// The states of `cloud` and `site` with these summaries, if only the member `off` has no valid lease.
+    fn states(mut observations: Observations, [of_cloud, of_site]: [Summary; 2], off: &str) -> [String; 2] {
+        let summaries = [("cloud".to_owned(), of_cloud), ("site".to_owned(), of_site)].into();
+        add_claims(&mut observations, &summaries, |name| name != off);
+        ["cloud", "site"].map(|name| evaluate(name, name != off, &observations).to_string())
+    }
+
+    fn missing(peer: &str) -> Summary {
+        Summary { unreachable: vec![peer.to_owned()], ..Summary::default() }
+    }
+
+    #[test]
+    fn the_last_summary_of_a_site_that_is_off_says_nothing_about_its_peer() {
+        assert_eq!(states(Observations::new(), [missing("site"), missing("cloud")], "site"), ["live", "dead"]);
+    }
+
+    #[test]
+    fn a_rejected_site_does_not_make_its_peer_unreachable() {
+        let of_cloud = Summary { not_accepted: vec!["site".to_owned()], ..Summary::default() };
+        let states = states(Observations::new(), [of_cloud, missing("cloud")], "");
+        assert_eq!(states, ["live", "rejected (not accepted by cloud)"]);
+    }
+
+    #[test]
+    fn the_answer_of_a_gateway_overrides_the_summary_of_its_cluster() {
+        let mut of_cloud = Observed::default();
+        add(&mut of_cloud, &from_value::<Vec<_>>(json!([{"cluster": "site", "reachable": true}])).unwrap());
+
+        let observations = [("cloud".to_owned(), of_cloud)].into();
+        assert_eq!(states(observations, [missing("site"), Summary::default()], ""), ["live", "live"]);
     }
 }

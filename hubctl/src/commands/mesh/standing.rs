@@ -76,7 +76,7 @@ mod tests {
         assert_eq!(standing.revocation_between("west", "east").unwrap(), "west is revoked by east");
         assert_eq!(standing.revocation_between("west", "late"), None);
         let states = [true, false].map(|lease| evaluate("west", lease, &standing.observations).to_string());
-        assert_eq!(states, ["revoked by east", "revoked by east; stale"]);
+        assert_eq!(states, ["revoked by east", "revoked by east; unknown"]);
         standing.members = None;
         assert_eq!(standing.problem("late"), None);
     }

@@ -8,6 +8,7 @@ use futures_util::future::join_all;
 use mesh::model::Scope;
 use serde::Serialize;
 
+use crate::commands::mesh::Leases;
 use crate::installation::Cluster;
 
 pub(super) const AGENT_TIMEOUT: Duration = Duration::from_secs(3);
@@ -25,6 +26,11 @@ pub(in crate::commands) struct Gaps {
 }
 
 impl Gaps {
+    /// Judges the members that could not be asked by their leases: a valid lease shows a connection to the hub.
+    pub(in crate::commands) fn judge_by_leases(&mut self, leases: &Leases) {
+        self.disconnected.extend(self.unchecked.drain(..).filter(|name| !leases.is_valid(name)));
+    }
+
     pub(in crate::commands) fn doubts(&self) -> Vec<String> {
         let [unchecked, disconnected] = [&self.unchecked, &self.disconnected].map(|names| some_of(names));
         let mut doubts = Vec::new();
