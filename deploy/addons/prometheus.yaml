@@ -79,6 +79,27 @@ data:
             annotations:
               summary: "{{ $value | humanizePercentage }} of requests from {{ $labels.source_cluster }} to {{ $labels.destination_service }} fail."
               runbook: docs/troubleshooting/alerts.md#isthmushigherrorrate
+          # These flags mean that no server was reached. Connections are rarer than requests, so the minimum rate is lower,
+          # and the wait is longer than the window in which a single failure shows.
+          - alert: IsthmusTcpConnectionsFailing
+            expr: |
+              sum by (source_cluster, destination_service) (
+                rate(istio_tcp_connections_closed_total{reporter="source", response_flags=~".*(UF|UH|UO|URX|NR|NC).*"}[5m])
+              )
+              / (sum by (source_cluster, destination_service) (rate(istio_tcp_connections_closed_total{reporter="source"}[5m])) > 0.01)
+              > 0.05
+            for: 10m
+            labels: {severity: warning}
+            annotations:
+              summary: "{{ $value | humanizePercentage }} of TCP connections from {{ $labels.source_cluster }} to {{ $labels.destination_service }} fail."
+              runbook: docs/troubleshooting/alerts.md#isthmustcpconnectionsfailing
+          - alert: IsthmusCallersUnidentified
+            expr: sum by (mesh_cluster) (rate(isthmus_gateway_unidentified_clients_total[5m])) > 0
+            for: 10m
+            labels: {severity: warning}
+            annotations:
+              summary: Gateways cannot identify callers without a sidecar, so those callers may be denied.
+              runbook: docs/troubleshooting/alerts.md#isthmuscallersunidentified
           - alert: IsthmusMetricsOverflow
             expr: rate(isthmus_metrics_overflows_total[5m]) > 0
             for: 15m
@@ -226,6 +247,25 @@ data:
               summary: The cluster's CA expires in less than 30 days.
               runbook: docs/troubleshooting/alerts.md#isthmusclustercaexpiring
 
+      # Every hub node reports these for the whole mesh.
+      - name: isthmus-members
+        rules:
+          - alert: IsthmusMemberNotAccepted
+            expr: max(isthmus_hub_member_problems{problem="not-accepted"}) > 0
+            for: 15m
+            labels: {severity: warning}
+            annotations:
+              summary: "Members that a peer has not accepted: {{ $value }}."
+              runbook: docs/troubleshooting/alerts.md#isthmusmembernotaccepted
+          # The time is 0 without a drain.
+          - alert: IsthmusDrainForgotten
+            expr: time() - min(isthmus_hub_oldest_drain_timestamp_seconds != 0) > 86400
+            for: 5m
+            labels: {severity: warning}
+            annotations:
+              summary: A cluster has been drained for more than a day.
+              runbook: docs/troubleshooting/alerts.md#isthmusdrainforgotten
+
       - name: isthmus-hub
         rules:
           - alert: IsthmusHubNoQuorum
@@ -235,6 +275,22 @@ data:
             annotations:
               summary: "{{ $labels.pod }} is not in contact with a quorum of the hub."
               runbook: docs/troubleshooting/alerts.md#isthmushubnoquorum
+          # A hub with one node has no redundancy by choice.
+          - alert: IsthmusHubQuorumAtRisk
+            expr: isthmus_hub_available_voters == floor(isthmus_hub_voters / 2) + 1 and isthmus_hub_voters > 1
+            for: 10m
+            labels: {severity: warning}
+            annotations:
+              summary: "The hub loses its quorum if one more node fails, as seen from {{ $labels.pod }}."
+              runbook: docs/troubleshooting/alerts.md#isthmushubquorumatrisk
+          # The time is 0 for a hub that was never backed up.
+          - alert: IsthmusHubBackupOld
+            expr: time() - max(isthmus_hub_last_backup_timestamp_seconds) > 7 * 86400
+            for: 1h
+            labels: {severity: warning}
+            annotations:
+              summary: The hub has no backup from the last 7 days.
+              runbook: docs/troubleshooting/alerts.md#isthmushubbackupold
           - alert: IsthmusHubDiskLow
             expr: isthmus_hub_disk_free_bytes < 128 * 1024 * 1024
             for: 5m

@@ -5,10 +5,11 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use fleet::call::{Call, CallProtocol};
+use fleet::call::{Call, CallProtocol, connect};
 use multicluster_tests::{Scenario, eventually, step};
 use regex::Regex;
 use serde_json::{Value, json};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use crate::mixed_traffic::MixedTraffic;
 use crate::program;
@@ -17,7 +18,7 @@ use crate::prometheus::Prometheus;
 const ALERT_TESTS: &str = include_str!("alert-tests.yaml");
 const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Retries, and a collector that does not exist. Some metrics have no series without them.
+/// Retries, a service without endpoints, and a collector that does not exist. Some metrics have no series without them.
 const FAULTS: &str = "
 apiVersion: networking.istio.io/v1
 kind: VirtualService
@@ -27,6 +28,16 @@ spec:
   http:
     - route: [{destination: {host: reviews.shop.svc.clusterset.local}}]
       retries: {attempts: 1, retryOn: 5xx}
+---
+apiVersion: networking.istio.io/v1
+kind: ServiceEntry
+metadata: {name: empty}
+spec:
+  hosts: [empty.example]
+  ports: [{number: 5432, name: tcp, protocol: TCP}]
+  location: MESH_INTERNAL
+  resolution: STATIC
+  workloadSelector: {labels: {app: none}}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -168,6 +179,7 @@ async fn every_query_returns_data_from_two_clusters_with_traffic() {
     // A rate needs two samples of each new series.
     for _ in 0..2 {
         send_failing_requests(&traffic.scenario).await;
+        open_failing_connections(&traffic.scenario).await;
         traffic.round().await;
     }
     check_dashboards(&traffic.prometheus).await;
@@ -186,6 +198,16 @@ async fn send_failing_requests(scenario: &Scenario) {
         let reply = call.send().await.unwrap_or_else(|error| panic!("{url}: {error:#}"));
         let is_internal = reply.grpc_status.as_ref().is_some_and(|status| status.0 == 13);
         assert!(is_internal || reply.status.map(u16::from) == Some(500), "{url}: {reply:?}");
+    }
+}
+
+/// Enough failures to pass the minimum rate of `IsthmusTcpConnectionsFailing`.
+async fn open_failing_connections(scenario: &Scenario) {
+    for _ in 0..10 {
+        let mut tunnel = connect(scenario.proxy("east/web-v1"), "empty.example", 5432).await.expect("a tunnel");
+        // The proxy may have closed the tunnel already.
+        let _sent = tunnel.write_all(b"\0hello").await;
+        assert_eq!(tunnel.read(&mut [0]).await.unwrap_or(0), 0, "no server answers");
     }
 }
 
@@ -255,7 +277,9 @@ async fn check_alerts(prometheus: &Prometheus) {
         step(name);
         assert_selectors_have_data(prometheus, query).await;
         let expected = match name {
-            "IsthmusHighErrorRate" | "IsthmusSpansDropped" => true,
+            "IsthmusHighErrorRate" | "IsthmusTcpConnectionsFailing" | "IsthmusSpansDropped" | "IsthmusHubBackupOld" => {
+                true
+            }
             // These depend on the machine that runs the test.
             "IsthmusHubDiskLow" | "IsthmusLinkPacketLoss" => continue,
             _ => false,

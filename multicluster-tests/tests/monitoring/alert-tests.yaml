@@ -11,7 +11,14 @@ tests:
       - {series: 'istio_requests_total{reporter="source", source_cluster="east", destination_service="reviews", response_code="404"}', values: '0+200x30'}
       - {series: 'istio_requests_total{reporter="source", source_cluster="east", destination_service="reviews", response_code="200", grpc_response_status="5"}', values: '0+200x30'}
       - {series: 'istio_requests_total{reporter="source", source_cluster="east", destination_service="quiet", response_code="503"}', values: '0+1x30'}
+      # Clients that reset their connections, 2% of failed connections, and a quiet service with a single failure.
+      - {series: 'istio_tcp_connections_closed_total{reporter="source", source_cluster="east", destination_service="db", response_flags="-"}', values: '0+49x30'}
+      - {series: 'istio_tcp_connections_closed_total{reporter="source", source_cluster="east", destination_service="db", response_flags="DC"}', values: '0+49x30'}
+      - {series: 'istio_tcp_connections_closed_total{reporter="source", source_cluster="east", destination_service="db", response_flags="UF"}', values: '0+2x30'}
+      - {series: 'istio_tcp_connections_closed_total{reporter="source", source_cluster="east", destination_service="quiet", response_flags="-"}', values: '0+1x30'}
+      - {series: 'istio_tcp_connections_closed_total{reporter="source", source_cluster="east", destination_service="quiet", response_flags="UF"}', values: '0x21 1x9'}
       # Counters that rose in the past.
+      - {series: 'isthmus_gateway_unidentified_clients_total{pod="gateway-0"}', values: '0 7x30'}
       - {series: 'isthmus_metrics_overflows_total{pod="web-1"}', values: '0 7x30'}
       - {series: 'isthmus_spans_dropped_total{pod="web-1", reason="timeout"}', values: '0 7x30'}
       - {series: 'isthmus_discovery_refused_resources_total{pod="web-1"}', values: '0 1x30'}
@@ -51,8 +58,26 @@ tests:
       - {series: 'isthmus_hub_disk_free_bytes{pod="hub-0"}', values: '2000000000x30'}
       - {series: 'isthmus_hub_certificate_expiry_timestamp_seconds{pod="hub-0", certificate="root"}', values: '31536000x30'}
       - {series: 'isthmus_hub_certificate_renewal_enabled{pod="hub-0"}', values: '1x30'}
+      # All three nodes, four of five, and a hub with one node.
+      - {series: 'isthmus_hub_voters{pod="hub-0"}', values: '3x30'}
+      - {series: 'isthmus_hub_available_voters{pod="hub-0"}', values: '3x30'}
+      - {series: 'isthmus_hub_voters{pod="hub-1"}', values: '5x30'}
+      - {series: 'isthmus_hub_available_voters{pod="hub-1"}', values: '4x30'}
+      - {series: 'isthmus_hub_voters{pod="hub-2"}', values: '1x30'}
+      - {series: 'isthmus_hub_available_voters{pod="hub-2"}', values: '1x30'}
+      # A member that was accepted after ten minutes, and a drain that has just begun.
+      - {series: 'isthmus_hub_member_problems{pod="hub-0", problem="not-accepted"}', values: '1x10 0x20'}
+      - {series: 'isthmus_hub_member_problems{pod="hub-0", problem="no-summary"}', values: '3x30'}
+      - {series: 'isthmus_hub_oldest_drain_timestamp_seconds{pod="hub-0"}', values: '0 60x30'}
+      - {series: 'isthmus_hub_last_backup_timestamp_seconds{pod="hub-0"}', values: '60x30'}
     alert_rule_test:
       - {alertname: IsthmusHighErrorRate, eval_time: 25m}
+      - {alertname: IsthmusTcpConnectionsFailing, eval_time: 25m}
+      - {alertname: IsthmusCallersUnidentified, eval_time: 25m}
+      - {alertname: IsthmusMemberNotAccepted, eval_time: 25m}
+      - {alertname: IsthmusDrainForgotten, eval_time: 25m}
+      - {alertname: IsthmusHubQuorumAtRisk, eval_time: 25m}
+      - {alertname: IsthmusHubBackupOld, eval_time: 25m}
       - {alertname: IsthmusMetricsOverflow, eval_time: 25m}
       - {alertname: IsthmusSpansDropped, eval_time: 25m}
       - {alertname: IsthmusScrapeFailing, eval_time: 25m}
@@ -422,3 +447,97 @@ tests:
             exp_annotations:
               summary: hub-0 cannot renew certificates.
               runbook: docs/troubleshooting/alerts.md#isthmushubrenewaldisabled
+
+  - name: IsthmusTcpConnectionsFailing
+    interval: 1m
+    input_series:
+      - {series: 'istio_tcp_connections_closed_total{reporter="source", source_cluster="east", destination_service="db", response_flags="-"}', values: '0+30x30'}
+      - {series: 'istio_tcp_connections_closed_total{reporter="source", source_cluster="east", destination_service="db", response_flags="UF,URX"}', values: '0+5x30'}
+      - {series: 'istio_tcp_connections_closed_total{reporter="source", source_cluster="east", destination_service="db", response_flags="UH"}', values: '0+5x30'}
+    alert_rule_test:
+      - {alertname: IsthmusTcpConnectionsFailing, eval_time: 9m}
+      - alertname: IsthmusTcpConnectionsFailing
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: {severity: warning, source_cluster: east, destination_service: db}
+            exp_annotations:
+              summary: 25% of TCP connections from east to db fail.
+              runbook: docs/troubleshooting/alerts.md#isthmustcpconnectionsfailing
+
+  - name: IsthmusCallersUnidentified
+    interval: 1m
+    input_series:
+      - {series: 'isthmus_gateway_unidentified_clients_total{pod="gateway-0"}', values: '0+1x30'}
+    alert_rule_test:
+      - {alertname: IsthmusCallersUnidentified, eval_time: 9m}
+      - alertname: IsthmusCallersUnidentified
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: Gateways cannot identify callers without a sidecar, so those callers may be denied.
+              runbook: docs/troubleshooting/alerts.md#isthmuscallersunidentified
+
+  - name: IsthmusMemberNotAccepted
+    interval: 1m
+    input_series:
+      - {series: 'isthmus_hub_member_problems{pod="hub-0", problem="not-accepted"}', values: '2x30'}
+      - {series: 'isthmus_hub_member_problems{pod="hub-1", problem="not-accepted"}', values: '2x30'}
+    alert_rule_test:
+      - {alertname: IsthmusMemberNotAccepted, eval_time: 14m}
+      - alertname: IsthmusMemberNotAccepted
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "Members that a peer has not accepted: 2."
+              runbook: docs/troubleshooting/alerts.md#isthmusmembernotaccepted
+
+  # The drain began 10 minutes less than a day before the test.
+  - name: IsthmusDrainForgotten
+    interval: 1m
+    input_series:
+      - {series: 'isthmus_hub_oldest_drain_timestamp_seconds{pod="hub-0"}', values: '-85800x30'}
+    alert_rule_test:
+      - {alertname: IsthmusDrainForgotten, eval_time: 14m}
+      - alertname: IsthmusDrainForgotten
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: A cluster has been drained for more than a day.
+              runbook: docs/troubleshooting/alerts.md#isthmusdrainforgotten
+
+  # hub-1 has lost its quorum already, which has another alert.
+  - name: IsthmusHubQuorumAtRisk
+    interval: 1m
+    input_series:
+      - {series: 'isthmus_hub_voters{pod="hub-0"}', values: '3x30'}
+      - {series: 'isthmus_hub_available_voters{pod="hub-0"}', values: '2x30'}
+      - {series: 'isthmus_hub_voters{pod="hub-1"}', values: '3x30'}
+      - {series: 'isthmus_hub_available_voters{pod="hub-1"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: IsthmusHubQuorumAtRisk, eval_time: 9m}
+      - alertname: IsthmusHubQuorumAtRisk
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: warning, pod: hub-0}
+            exp_annotations:
+              summary: The hub loses its quorum if one more node fails, as seen from hub-0.
+              runbook: docs/troubleshooting/alerts.md#isthmushubquorumatrisk
+
+  # The last backup was 10 minutes less than 7 days before the test. hub-1 knows only an earlier one.
+  - name: IsthmusHubBackupOld
+    interval: 1m
+    input_series:
+      - {series: 'isthmus_hub_last_backup_timestamp_seconds{pod="hub-0"}', values: '-604200x80'}
+      - {series: 'isthmus_hub_last_backup_timestamp_seconds{pod="hub-1"}', values: '-900000x80'}
+    alert_rule_test:
+      - {alertname: IsthmusHubBackupOld, eval_time: 69m}
+      - alertname: IsthmusHubBackupOld
+        eval_time: 72m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: The hub has no backup from the last 7 days.
+              runbook: docs/troubleshooting/alerts.md#isthmushubbackupold
