@@ -5,7 +5,7 @@
 mod edges;
 mod links;
 mod reports;
-mod tap;
+pub(crate) mod tap;
 mod totals;
 mod workloads;
 
@@ -62,9 +62,13 @@ pub(crate) async fn measure(installation: &Installation, window: Duration) -> Me
 pub(crate) async fn history(installation: &Installation, service: Option<&str>) -> History {
     let (clusters, mut problems) = ask_agents(installation, &GetHistory { service: service.map(str::to_owned) }).await;
     let mut steps: BTreeMap<u64, Totals> = BTreeMap::new();
+    let mut denied_by_servers: BTreeMap<u64, u64> = BTreeMap::new();
     for (cluster, agents) in &clusters {
         problems.extend(truncation(cluster, agents.iter().flat_map(|agent| &agent.truncated)));
         for step in agents.iter().flat_map(|agent| &agent.steps) {
+            let denied = denied_by_servers.entry(step.time).or_default();
+            *denied = denied.saturating_add(step.mtls.denied);
+
             let totals = steps.entry(step.time).or_default();
             totals.add(&Totals::of(&step.mtls, STEP_SECONDS));
             totals.add(&Totals::of(&step.plain, STEP_SECONDS));
@@ -73,8 +77,8 @@ pub(crate) async fn history(installation: &Installation, service: Option<&str>) 
         }
     }
     // Clients count what their servers denied as client errors.
-    for Totals { counts, .. } in steps.values_mut() {
-        counts.client_errors = counts.client_errors.saturating_sub(counts.denied);
+    for (Totals { counts, .. }, denied) in steps.values_mut().zip(denied_by_servers.into_values()) {
+        counts.client_errors = counts.client_errors.saturating_sub(denied);
     }
     // An agent that answered just before a step ended lacks that step, which would look like a drop in traffic.
     let agents = clusters.iter().flat_map(|(_, agents)| agents);

@@ -7,6 +7,7 @@ use admin_api::live::{Problem, TAP_PATH, TAP_SECONDS_MAX, TapItem, TapOptions, T
 use anyhow::{Context as _, Result, ensure};
 use hint::Hint;
 use http_body_util::BodyExt as _;
+use hyper::body::Incoming;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
@@ -15,42 +16,66 @@ use crate::installation::{Controlled, Installation, Role};
 /// The most proxies in one tap. On Kubernetes, each is a connection to the API server.
 const PROXIES_MAX: usize = 50;
 /// The most items that wait for the reader. Beyond that, proxies drop events and count them.
-const QUEUE: usize = 256;
+pub(crate) const QUEUE: usize = 256;
 /// The longest line from a proxy, in bytes.
 const LINE_MAX: usize = 64 * 1024;
 /// How long after the end of a tap a proxy may take to close it.
 const GRACE: Duration = Duration::from_secs(5);
 
+/// The proxies that a request selects.
+pub(crate) struct Selection {
+    pub(crate) proxies: Vec<Controlled>,
+    /// Why other proxies, which may match too, are left out.
+    pub(crate) problems: Vec<Problem>,
+}
+
 /// Starts to tap the selected proxies. The tap ends when its time is over, when no proxy is left, or when the receiver
 /// is dropped.
 pub(crate) fn tap(installation: &Installation, request: TapRequest) -> Result<mpsc::Receiver<TapItem>> {
-    request.cluster.as_deref().map(|name| installation.cluster(name)).transpose()?;
-    let mut proxies: Vec<_> = installation.controlled().into_iter().filter(|it| is_selected(&request, it)).collect();
-    if proxies.is_empty() {
-        let hint = "`hubctl proxy-status` lists the proxies; pods without a sidecar cannot be tapped";
-        return Err(Hint::error("no sidecar or gateway matches", hint));
-    }
-    if let Some(service) = &request.options.filter.service {
-        proxies.sort_by_key(|proxy| distance(service, &proxy.namespace, &proxy.workload));
-    }
+    let Selection { proxies, problems } = select_some(installation, &request)?;
     let (items, receiver) = mpsc::channel(QUEUE);
-    let mut skipped: BTreeMap<String, usize> = BTreeMap::new();
-    for proxy in proxies.drain(PROXIES_MAX.min(proxies.len())..) {
-        *skipped.entry(proxy.cluster).or_default() += 1;
-    }
-    for (cluster, count) in skipped {
-        let message =
-            format!("{count} proxies are not tapped: the limit is {PROXIES_MAX}; select a namespace or a workload");
-        let _full = items.try_send(TapItem::Problem { problem: Problem { cluster, message } });
-    }
-    let is_wanted = |problem: &&Problem| request.cluster.as_ref().is_none_or(|name| *name == problem.cluster);
-    for problem in installation.unreadable.iter().filter(is_wanted) {
-        let _full = items.try_send(TapItem::Problem { problem: problem.clone() });
+
+    for problem in problems {
+        let _full = items.try_send(TapItem::Problem { problem });
     }
     for proxy in proxies {
         tokio::spawn(follow(proxy, request.options.clone(), items.clone()));
     }
     Ok(receiver)
+}
+
+/// Like [`select`], but fails if no proxy matches.
+pub(crate) fn select_some(installation: &Installation, request: &TapRequest) -> Result<Selection> {
+    request.cluster.as_deref().map(|name| installation.cluster(name)).transpose()?;
+
+    let selection = select(installation, request);
+    if selection.proxies.is_empty() {
+        let hint = "`hubctl proxy-status` lists the proxies; pods without a sidecar cannot be tapped";
+        return Err(Hint::error("no sidecar or gateway matches", hint));
+    }
+    Ok(selection)
+}
+
+/// The proxies to tap, up to the limit.
+pub(crate) fn select(installation: &Installation, request: &TapRequest) -> Selection {
+    let mut proxies: Vec<_> = installation.controlled().into_iter().filter(|it| is_selected(request, it)).collect();
+    if let Some(service) = &request.options.filter.service {
+        proxies.sort_by_key(|proxy| distance(service, &proxy.namespace, &proxy.workload));
+    }
+
+    let mut skipped: BTreeMap<String, usize> = BTreeMap::new();
+    for proxy in proxies.drain(PROXIES_MAX.min(proxies.len())..) {
+        *skipped.entry(proxy.cluster).or_default() += 1;
+    }
+    let over_limit = skipped.into_iter().map(|(cluster, count)| {
+        let message =
+            format!("{count} proxies are not tapped: the limit is {PROXIES_MAX}; select a namespace or a workload");
+        Problem { cluster, message }
+    });
+
+    let is_wanted = |problem: &&Problem| request.cluster.as_ref().is_none_or(|name| *name == problem.cluster);
+    let unreadable = installation.unreadable.iter().filter(is_wanted).cloned();
+    Selection { proxies, problems: over_limit.chain(unreadable).collect() }
 }
 
 /// Orders proxies by how likely they serve `[<namespace>/]<name>`, so that the limit skips the others.
@@ -69,19 +94,39 @@ fn is_selected(request: &TapRequest, proxy: &Controlled) -> bool {
 }
 
 async fn follow(proxy: Controlled, options: TapOptions, items: mpsc::Sender<TapItem>) {
+    let tapped = async { relay(&proxy, open(&proxy, &options).await?, &items).await };
     let outcome = tokio::select! {
         () = items.closed() => return,
-        outcome = Box::pin(relay(&proxy, &options, &items)) => outcome,
+        outcome = Box::pin(tapped) => outcome,
     };
     if let Err(error) = outcome {
-        let message = format!("cannot tap {}/{}: {error:#}", proxy.namespace, proxy.name);
-        let _closed = items.send(TapItem::Problem { problem: Problem { cluster: proxy.cluster, message } }).await;
+        let _closed = items.send(TapItem::Problem { problem: problem(&proxy, &error) }).await;
     }
 }
 
-async fn relay(proxy: &Controlled, options: &TapOptions, items: &mpsc::Sender<TapItem>) -> Result<()> {
-    let mut body = proxy.post(TAP_PATH, options).await?;
+/// Says why a proxy is not tapped.
+pub(crate) fn problem(proxy: &Controlled, error: &anyhow::Error) -> Problem {
+    let message = format!("cannot tap {}/{}: {error:#}", proxy.namespace, proxy.name);
+    Problem { cluster: proxy.cluster.clone(), message }
+}
+
+/// A tap that a proxy has started. Dropping it ends the tap.
+pub(crate) struct OpenTap {
+    body: Incoming,
+    /// When the proxy must have closed the stream.
+    deadline: Instant,
+}
+
+/// Asks a proxy to start a tap.
+pub(crate) async fn open(proxy: &Controlled, options: &TapOptions) -> Result<OpenTap> {
+    let body = proxy.post(TAP_PATH, options).await?;
     let deadline = Instant::now() + Duration::from_secs(options.seconds.min(TAP_SECONDS_MAX)) + GRACE;
+    Ok(OpenTap { body, deadline })
+}
+
+/// Passes on the items of a proxy until it ends its tap.
+pub(crate) async fn relay(proxy: &Controlled, tap: OpenTap, items: &mpsc::Sender<TapItem>) -> Result<()> {
+    let OpenTap { mut body, deadline } = tap;
     let (name, mut pending) = (proxy.full_name(), Vec::new());
     while let Some(frame) = tokio::time::timeout_at(deadline, body.frame()).await.context("it stopped responding")? {
         let Ok(data) = frame.context("the connection broke")?.into_data() else { continue };
