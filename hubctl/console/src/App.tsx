@@ -1,9 +1,12 @@
 import type { ComponentChildren, FunctionComponent } from "preact";
-import { useEffect, useErrorBoundary, useRef, useState } from "preact/hooks";
+import { useEffect, useErrorBoundary, useMemo, useRef, useState } from "preact/hooks";
 import { Header } from "./components/Header";
+import { MeshNotices } from "./components/MeshNotices";
 import { Empty, FailureNotice } from "./components/states";
+import { MembersContext } from "./data/members";
 import { href, useLocation } from "./data/useLocation";
 import { Paused, usePoll } from "./data/usePoll";
+import { byName } from "./logic/status";
 import { Clusters } from "./screens/clusters/Clusters";
 import { Explain } from "./screens/Explain";
 import { Findings } from "./screens/Findings";
@@ -29,6 +32,7 @@ export function App() {
   const { screen, params } = useLocation();
   const [paused, setPaused] = useState(false);
   const mesh = usePoll("/api/mesh", {});
+  const members = useMemo(() => byName(mesh.data?.clusters ?? []), [mesh.data]);
   const Screen = SCREENS.get(screen) ?? NotFound;
   const page = `${screen} ${params.name ?? ""}`;
   const main = useRef<HTMLElement | null>(null);
@@ -38,12 +42,15 @@ export function App() {
       <button class="skip" onClick={() => main.current?.focus()}>
         Skip to content
       </button>
-      <Header screen={screen} params={params} mesh={mesh} paused={paused} onPause={setPaused} />
-      <main ref={main} tabIndex={-1}>
-        <Boundary key={page}>
-          <Screen params={params} mesh={mesh} />
-        </Boundary>
-      </main>
+      <MembersContext.Provider value={members}>
+        <Header screen={screen} params={params} mesh={mesh} paused={paused} onPause={setPaused} />
+        <main ref={main} tabIndex={-1}>
+          <Boundary key={page}>
+            {mesh.data && <MeshNotices mesh={mesh.data} isFromClusters={screen !== "hub"} />}
+            <Screen params={params} mesh={mesh} />
+          </Boundary>
+        </main>
+      </MembersContext.Provider>
     </Paused.Provider>
   );
 }

@@ -37,17 +37,26 @@ export interface Mesh {
   /** The version of hubctl. */
   version: string;
   hubAvailable: boolean;
+  /** When this console last had an answer from the hub, in Unix milliseconds. */
+  hubAnsweredAtMs: number | null;
   clusters: Cluster[];
   problems: Problem[];
 }
 
-/** A row of `hubctl clusters`. Fields that only the hub knows are null or absent while it is unavailable. */
+/**
+ * A row of `hubctl clusters`. While the hub is unavailable, the lease and the summary are absent, and the other fields are
+ * the last known ones.
+ */
 export interface Cluster {
   cluster: string;
   trustDomain: string;
-  state: "live" | "stale" | "unreachable" | "dead" | "unknown";
+  state: "live" | "stale" | "unreachable" | "dead" | "rejected" | "unknown";
   unreachableFrom: string[];
   revokedBy?: string[];
+  /** The peers that have not accepted its CA. */
+  notAcceptedBy?: string[];
+  /** Null if the hub has no recent one. */
+  summary?: Summary | null;
   lease?: string | null;
   /** The progress of a drain or an evacuation in words, or "". */
   drain?: string | null;
@@ -60,6 +69,23 @@ export interface Cluster {
   copies?: string[];
   /** Whether hubctl can query the cluster's agent. If not, only other clusters' measurements of it are shown. */
   connected: boolean;
+}
+
+/** What a member's agent has told the hub. Nobody has verified it. */
+export interface Summary {
+  ageMs: number;
+  versions: { component: string; version: string; processes: number }[];
+  /** The peers that it cannot reach, whose CA it has not accepted, and whose facts it has rejected. */
+  unreachable: string[];
+  notAccepted: string[];
+  rejectedFactsOf: string[];
+  /** How many peers did not fit into these lists. */
+  omittedPeers: number;
+  /** The first few of `rejectedObjectCount`. */
+  rejectedObjects: string[];
+  rejectedObjectCount: number;
+  /** 0 if it is not known. */
+  caExpiresAtMs: number;
 }
 
 /** What a member may do. An empty list allows nothing, and the entry `*` allows everything. */
@@ -192,7 +218,8 @@ export interface Path {
 export interface Link {
   from: string;
   to: string;
-  state: "up" | "degraded" | "down";
+  /** Only the page uses `unknown`, for a link whose gateways do not answer. */
+  state: "up" | "degraded" | "down" | "unknown";
   transport: "quic" | "tcp" | "mixed" | null;
   splicing: Splicing;
   rttMs: number | null;
@@ -205,6 +232,8 @@ export interface Link {
 
 export interface Links {
   links: Link[];
+  /** Earlier links from clusters whose gateways no longer answer. */
+  silent: Pick<Link, "from" | "to">[];
   problems: Problem[];
 }
 
@@ -251,7 +280,8 @@ export interface TapEvent {
 export type TapItem =
   | { type: "event"; event: TapEvent }
   | { type: "lost"; pod: string; count: number }
-  | { type: "problem"; problem: Problem };
+  /** All current problems, which replace the earlier ones. */
+  | { type: "problems"; problems: Problem[] };
 
 // Services and pods
 
@@ -269,6 +299,8 @@ export interface Service {
   /** `namespace/name`. */
   service: string;
   clusters: Presence[];
+  /** Such as `9080/http`. */
+  ports: string[];
 }
 
 export interface Services {
@@ -278,8 +310,6 @@ export interface Services {
 
 /** A host that is not a Service has empty lists. */
 export interface ServiceDetails extends Service {
-  /** Such as `9080/http`. */
-  ports: string[];
   /** Rows of `hubctl routes`, with the cluster whose clients use them. */
   routes: { cluster: string; host: string; rule: string; matches: string; action: string }[];
   /** Rows of `hubctl policies` for a pod of the service in each cluster. */
@@ -316,6 +346,10 @@ export interface Explanation {
   from: string;
   to: string;
   text: string;
+  /** The SPIFFE ID that servers authenticate. */
+  callerIdentity: string;
+  /** Whether the caller is outside `may-call-as` in the scope of its cluster. Absent without a scope. */
+  callerOutsideScope?: boolean;
   decision: {
     host: string;
     port: number;

@@ -33,7 +33,10 @@ pub(super) async fn run(context: &Context, options: Dashboard) -> Result<u8> {
 }
 
 async fn open(context: &Context, options: &Dashboard) -> Result<()> {
-    let installation = context.installation().await?;
+    // The hub alone knows the members and their states. Add-ons run in a cluster.
+    let has_enough = options.addon.is_none() && context.read_operator().is_ok();
+    let installation = if has_enough { context.readable_clusters().await? } else { context.installation().await? };
+
     let inherited: Option<TcpListener> = cfg_select! {
         fleets => crate::reexec::inherited_listener()?,
         _ => None,

@@ -35,7 +35,12 @@ impl Context {
     /// Reads the clusters again, for a command that runs for a while.
     pub(crate) async fn current_installation(&self) -> Result<Installation> {
         self.require_clusters()?;
-        Box::pin(self.read(Reading { patience: PATIENCE, namespace: None })).await?.unless_all_unreadable()
+        self.current_readable_clusters().await?.unless_all_unreadable()
+    }
+
+    /// Like `current_installation`, for a command that has a result without any cluster.
+    pub(crate) async fn current_readable_clusters(&self) -> Result<Installation> {
+        Box::pin(self.read(Reading { patience: PATIENCE, namespace: None })).await
     }
 
     /// Like `installation`, for a command that needs only the proxies of this namespace. On Kubernetes, nothing else is

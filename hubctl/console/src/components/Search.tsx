@@ -4,6 +4,7 @@ import { href } from "../data/useLocation";
 import { usePoll } from "../data/usePoll";
 import { distinct, matches } from "../logic/collections";
 import { splitService } from "../logic/services";
+import { notableStatus } from "../logic/status";
 import { original } from "../logic/visible";
 import { Icon } from "./Icon";
 
@@ -40,7 +41,11 @@ function Dialog({ clusters, onClose }: { clusters: Cluster[]; onClose: () => voi
   const services = distinct(data?.services.map(({ service }) => service) ?? []);
   const namespaces = distinct(services.map((service) => splitService(service).namespace));
   const results = [
-    ...clusters.map(({ cluster }) => ({ kind: "Cluster", name: cluster, link: href("clusters", { cluster }) })),
+    ...clusters.map((member) => ({
+      kind: ["Cluster", notableStatus(member)?.text].filter(Boolean).join(", "),
+      name: member.cluster,
+      link: href("clusters", { cluster: member.cluster }),
+    })),
     ...namespaces.map((name) => ({ kind: "Namespace", name, link: href("graph", { namespace: name }) })),
     ...services.map((name) => ({ kind: "Service", name, link: href("service", { name }) })),
   ]

@@ -3,9 +3,11 @@
 import { type ComponentChildren, Fragment } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Peer } from "../api";
+import { useMembers } from "../data/members";
 import { href } from "../data/useLocation";
 import type { Tone } from "../logic/rates";
 import { splitService } from "../logic/services";
+import { notableStatus } from "../logic/status";
 import { lines, visible } from "../logic/visible";
 import { IconButton } from "./Icon";
 
@@ -126,6 +128,12 @@ export const Badge = ({ tone, children }: Parent & { tone?: Tone | "accent" }) =
   <span class={`badge ${tone ?? ""}`}>{children}</span>
 );
 
+/** The name of a cluster, with its status unless it is live. */
+export function ClusterBadge({ name, tone }: { name: string; tone?: "accent" }) {
+  const status = notableStatus(useMembers().get(name));
+  return <Badge tone={status?.tone ?? tone}>{status ? `${name} · ${status.text}` : name}</Badge>;
+}
+
 export function ServiceLink({ service }: { service: string }) {
   const { namespace, name } = splitService(service);
   if (!service) return <span class="muted">unknown</span>;
@@ -141,7 +149,7 @@ export function PeerName({ peer }: { peer: Peer }) {
   return (
     <span class="name">
       {peer.namespace && <span class="muted">{peer.namespace}/</span>}
-      {peer.workload || <span class="muted">unknown</span>} {peer.cluster && <Badge>{peer.cluster}</Badge>}
+      {peer.workload || <span class="muted">unknown</span>} {peer.cluster && <ClusterBadge name={peer.cluster} />}
     </span>
   );
 }

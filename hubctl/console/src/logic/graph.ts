@@ -4,9 +4,10 @@ import type { Edge, Peer, Rates } from "../api";
 import { distinct, groupBy, matches, sortBy } from "./collections";
 import { type Mark, serverMarks, severity, trafficMarks, worstFirst } from "./marks";
 import { type Network, network } from "./network";
-import { crossesClusters, hasErrors, isIdle, peerId, sumRates } from "./rates";
+import { crossesClusters, hasErrors, isIdle, NO_TRAFFIC, peerId, sumRates } from "./rates";
 import { splitService } from "./services";
 import { callId, declineMarks, isSpillover, spilloverMarks } from "./spillover";
+import { clusterMarks, type Members } from "./status";
 import { claimNote } from "./unmeshed";
 import { type Views, views } from "./views";
 import type { Server } from "./workloads";
@@ -123,6 +124,16 @@ export function servedByNode(servers: Server[], grouping: Grouping): Map<string,
     ]),
   });
   return new Map([...groups].map(([id, group]) => [id, served(group)]));
+}
+
+/** Adds the state of each node's cluster to its marks, also for a node that has received nothing. */
+export function withClusterMarks(served: Map<string, Served>, nodes: GraphNode[], members: Members) {
+  const marked = nodes.flatMap(({ id, cluster }): [string, Served][] => {
+    const ofCluster = clusterMarks(members.get(cluster));
+    const { rates = NO_TRAFFIC, marks = [] } = served.get(id) ?? {};
+    return ofCluster.length > 0 ? [[id, { rates, marks: [...ofCluster, ...marks] }]] : [];
+  });
+  return new Map([...served, ...marked]);
 }
 
 /** A destination without a known workload, such as an external host, is named after its service. */

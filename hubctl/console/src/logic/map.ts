@@ -31,8 +31,10 @@ export interface Pair {
 
 export const pairId = (link: Pick<Link, "from" | "to">) => [link.from, link.to].sort().join(",");
 
-/** From 0 to 3. A link that is down is worse than one with any loss. */
-export const linkSeverity = (link: Link) => severity(linkMarks(link)) + Number(link.state === "down");
+/** From 0 to 3. A link that is down is worse than one with any loss, and an unknown link is worse than a healthy one. */
+export function linkSeverity(link: Link): number {
+  return link.state === "unknown" ? 1 : severity(linkMarks(link)) + Number(link.state === "down");
+}
 
 /** Unhealthy pairs come last, so that they are drawn on top. */
 export function pairs(links: Link[]): Pair[] {

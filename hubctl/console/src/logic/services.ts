@@ -2,6 +2,7 @@ import type { Edge, Presence, Rates, Service } from "../api";
 import { distinct, groupBy, sortBy, total } from "./collections";
 import { severity, trafficMarks } from "./marks";
 import { counted, crossesClusters, peerId, ratio, sumEdges } from "./rates";
+import type { Members } from "./status";
 import { type Views, views } from "./views";
 
 export interface ServiceRow {
@@ -25,6 +26,11 @@ export function serviceRows(services: Service[], edges: Edge[], cluster = ""): S
     const own = (traffic.get(service) ?? []).filter((edge) => !cluster || edge.destination.cluster === cluster);
     return { service, clusters: known.get(service) ?? [], rates: sumEdges(own), remoteShare: remoteShare(own) };
   });
+}
+
+/** The endpoints of a dead cluster are known only from its last announcement, so none of them counts as ready. */
+export function withoutDeadEndpoints(presences: Presence[], members: Members): Presence[] {
+  return presences.map((it) => (members.get(it.cluster)?.state === "dead" ? { ...it, ready: 0 } : it));
 }
 
 /** The share of `part` in `all`: of requests, or of bytes where there are no requests, as with TCP. */

@@ -1,19 +1,62 @@
-// The states of clusters and links, as words and colors.
+// The states of clusters and links, as words and colors. Every screen takes a cluster's state from here.
 
 import type { Cluster, Link } from "../api";
+import type { Mark } from "./marks";
 import type { Tone } from "./rates";
 
-export const LINK_TONES: Record<Link["state"], Tone> = { up: "good", degraded: "warn", down: "bad" };
+export const LINK_TONES: Record<Link["state"], Tone> = { up: "good", degraded: "warn", down: "bad", unknown: "idle" };
 
-/** The most urgent fact about a cluster, short enough for the map. */
-export function clusterStatus(cluster: Cluster): { text: string; tone: Tone } {
-  const { state, drain, unreachableFrom, revokedBy, copies } = cluster;
+const STATE_TONES: Record<Cluster["state"], Tone> = {
+  live: "good",
+  stale: "warn",
+  unreachable: "bad",
+  dead: "bad",
+  rejected: "bad",
+  unknown: "idle",
+};
+
+/** The clusters of the mesh, by name. */
+export type Members = ReadonlyMap<string, Cluster>;
+
+export const byName = (clusters: Cluster[]): Members => new Map(clusters.map((it) => [it.cluster, it]));
+
+export interface ClusterStatus {
+  text: string;
+  tone: Tone;
+}
+
+/** Whether a cluster runs and is reached, without what an operator has done to it. */
+export function clusterState({ state, unreachableFrom, revokedBy }: Cluster): ClusterStatus {
   if (revokedBy?.length) return { text: "revoked", tone: "bad" };
-  if (state === "dead" || state === "unreachable") return { text: state, tone: "bad" };
-  if (copies?.length) return { text: "has a copy", tone: "warn" };
-  if (drain) return { text: /^(leaving|drained|evacuated|evacuating)/.exec(drain)?.[0] ?? "draining", tone: "warn" };
-  if (state === "unknown") return { text: state, tone: "idle" };
-  return { text: state, tone: state === "stale" || unreachableFrom.length > 0 ? "warn" : "good" };
+  return { text: state, tone: state === "live" && unreachableFrom.length > 0 ? "warn" : STATE_TONES[state] };
+}
+
+/** The state of a cluster, followed by its copy and its drain. `live` is left out if anything follows. */
+export function clusterStatus(cluster: Cluster): ClusterStatus {
+  const state = clusterState(cluster);
+  const { copies, drain } = cluster;
+  const marks = [
+    ...(copies?.length ? ["has a copy"] : []),
+    ...(drain ? [/^(leaving|drained|evacuated|evacuating)/.exec(drain)?.[0] ?? "draining"] : []),
+  ];
+  if (marks.length === 0) return state;
+
+  const words = state.text === "live" ? marks : [state.text, ...marks];
+  return { text: words.join(", "), tone: state.tone === "bad" ? "bad" : "warn" };
+}
+
+/** The status to show next to a cluster's name, or null if there is nothing to say. */
+export function notableStatus(cluster: Cluster | undefined): ClusterStatus | null {
+  const status = cluster && clusterStatus(cluster);
+  return status && status.text !== "live" ? status : null;
+}
+
+/** Whether calls from other clusters cannot be served there. */
+export const isLost = (cluster: Cluster | undefined) => cluster !== undefined && clusterState(cluster).tone === "bad";
+
+/** The mark of a workload in a dead cluster, whose earlier traffic may still look healthy. */
+export function clusterMarks(cluster: Cluster | undefined): Mark[] {
+  return cluster?.state === "dead" ? [{ tone: "bad", text: "cluster dead" }] : [];
 }
 
 /** The progress of a drain or an evacuation, under its name. */

@@ -3,7 +3,7 @@ import { isGrpcFailure } from "./outcomes";
 import { peerId, type Tone } from "./rates";
 import { BY_ADDRESS } from "./unmeshed";
 
-/** The most requests and problems that the page keeps. */
+/** The most requests that the page keeps. */
 export const KEPT = 200;
 
 export interface TapRow extends TapEvent {
@@ -22,15 +22,14 @@ export interface TapLog {
 export const EMPTY_LOG: TapLog = { rows: [], received: 0, lost: 0, problems: [] };
 
 export function appendItems(log: TapLog, items: TapItem[]): TapLog {
-  let { received, lost } = log;
+  let { received, lost, problems } = log;
   const rows: TapRow[] = [];
-  const problems = [...log.problems];
   for (const item of items) {
     if (item.type === "event") rows.push({ ...item.event, id: ++received });
     if (item.type === "lost") lost += item.count;
-    if (item.type === "problem") problems.push(item.problem);
+    if (item.type === "problems") problems = item.problems;
   }
-  return { rows: [...rows.reverse(), ...log.rows].slice(0, KEPT), received, lost, problems: problems.slice(-KEPT) };
+  return { rows: [...rows.reverse(), ...log.rows].slice(0, KEPT), received, lost, problems };
 }
 
 export function outcome(event: TapEvent): { text: string; tone: Tone } {

@@ -1,13 +1,15 @@
-import type { ExplainQuery, Explanation, Outcome, Target, UnmeshedClient, Verdict } from "../api";
-import { Badge, Card, Facts, Heading, Lines, ServiceLink, Status } from "../components/basics";
+import { useState } from "preact/hooks";
+import type { ExplainQuery, Explanation, Target, UnmeshedClient, Verdict } from "../api";
+import { Badge, Card, ClusterBadge, Facts, Heading, Lines, ServiceLink, Status } from "../components/basics";
 import { Field, formParams } from "../components/filters";
 import { Empty, FailureNotice, Loaded } from "../components/states";
+import { useMembers } from "../data/members";
 import { href } from "../data/useLocation";
 import { usePoll } from "../data/usePoll";
 import { distinct } from "../logic/collections";
 import { COMMANDS } from "../logic/commands";
+import { routeVerdict, suggestedUrls } from "../logic/explain";
 import { duration } from "../logic/format";
-import { splitService } from "../logic/services";
 import { proxyName } from "../logic/tap";
 import { identification } from "../logic/unmeshed";
 import type { ScreenProps } from "./screen";
@@ -16,10 +18,8 @@ export function Explain({ params }: ScreenProps) {
   const { from, url, method, header } = params;
   const pods = usePoll("/api/pods", {}).data?.pods ?? [];
   const services = usePoll("/api/services", {}).data?.services ?? [];
-  const urls = services.map(({ service, clusters }) => {
-    const { namespace, name } = splitService(service);
-    return `http://${name}.${namespace}.svc.${clusters.some((it) => it.exported) ? "clusterset" : "cluster"}.local`;
-  });
+  // Each press of the button asks again, also with the same values.
+  const [presses, setPresses] = useState(0);
   return (
     <>
       <Heading title="Explain" commands={[COMMANDS.explain(params)]}>
@@ -30,6 +30,7 @@ export function Explain({ params }: ScreenProps) {
         onSubmit={(event) => {
           event.preventDefault();
           location.hash = href("explain", formParams(event.currentTarget));
+          setPresses(presses + 1);
         }}
       >
         <Field
@@ -53,7 +54,7 @@ export function Explain({ params }: ScreenProps) {
           label="URL, with the service's port"
           placeholder="http://reviews.default.svc.clusterset.local:9080/"
           required
-          options={urls}
+          options={suggestedUrls(services)}
         />
         <label class="field field-header">
           Headers, one per line
@@ -69,7 +70,7 @@ export function Explain({ params }: ScreenProps) {
         <button class="primary">Explain</button>
       </form>
       {from && url ? (
-        <Answer query={{ from, url, method, header }} />
+        <Answer key={presses} query={{ from, url, method, header }} />
       ) : (
         <div class="card">
           <Empty title="Choose a client and a URL">
@@ -88,9 +89,10 @@ function Answer({ query }: { query: ExplainQuery }) {
 }
 
 function Steps({ explanation }: { explanation: Explanation }) {
-  const { from, decision: proxy, servers, text, unmeshedClient } = explanation;
+  const { from, decision: proxy, servers, text, unmeshedClient, callerIdentity, callerOutsideScope } = explanation;
   const isDenied = unmeshedClient?.denied != null;
   const { service, protocol, revision, outcome } = proxy.decision;
+  const route = routeVerdict(outcome, from.split("/")[0] ?? "", useMembers());
   const freshness = proxy.age_ms == null ? "live" : `no contact with the agent for ${duration(proxy.age_ms / 1000)}`;
   return (
     <>
@@ -101,6 +103,7 @@ function Steps({ explanation }: { explanation: Explanation }) {
             <Facts
               facts={{
                 From: from,
+                Identity: unmeshedClient ? null : callerIdentity,
                 To: `${proxy.host}:${proxy.port}`,
                 Request: proxy.request,
                 Service: service && <ServiceLink service={service} />,
@@ -112,13 +115,7 @@ function Steps({ explanation }: { explanation: Explanation }) {
         </Card>
         <Card
           title="2. Route"
-          aside={
-            isDenied ? (
-              <Badge>If the gateway allowed it</Badge>
-            ) : (
-              <Badge tone={outcome.outcome === "refuse" ? "bad" : "good"}>{describe(outcome)}</Badge>
-            )
-          }
+          aside={isDenied ? <Badge>If the gateway allowed it</Badge> : <Badge tone={route.tone}>{route.text}</Badge>}
         >
           <div class="card-body">
             <Reasons reasons={proxy.because} />
@@ -128,6 +125,11 @@ function Steps({ explanation }: { explanation: Explanation }) {
         </Card>
         <Card title="3. Policy" aside={isDenied && <Badge>If the gateway allowed it</Badge>}>
           <div class="card-body">
+            {callerOutsideScope && (
+              <p>
+                <Status tone="bad">Other clusters deny this client: it is outside may-call-as in its scope</Status>
+              </p>
+            )}
             {Object.keys(servers).length === 0 && <p class="muted">No server proxy was queried.</p>}
             {Object.entries(servers).map(([name, verdict]) => (
               <Server key={name} name={name} verdict={verdict} />
@@ -163,13 +165,6 @@ function Client({ client }: { client: UnmeshedClient }) {
       </div>
     </Card>
   );
-}
-
-function describe(outcome: Outcome): string {
-  if (outcome.outcome === "redirect") return `Redirect with ${outcome.status}`;
-  return { forward: "Forward", passthrough: "Pass through", direct: "Direct response", refuse: "Reject" }[
-    outcome.outcome
-  ];
 }
 
 function Reasons({ reasons = [] }: { reasons?: string[] }) {
@@ -210,7 +205,7 @@ function TargetRow({ target }: { target: Target }) {
       return (
         <>
           <span>{[target.group.service_account, target.group.labels.version].filter(Boolean).join(" ")}</span>
-          <Badge tone="accent">{target.cluster}</Badge>
+          <ClusterBadge name={target.cluster} tone="accent" />
           <small>{target.expected.join(" or ")}</small>
         </>
       );

@@ -1,5 +1,5 @@
 import type { Finding } from "../api";
-import { Badge, Heading, Message } from "../components/basics";
+import { Badge, ClusterBadge, Heading, Message } from "../components/basics";
 import { ChoiceFilter, NameFilter, SearchFilter } from "../components/filters";
 import { Empty, Loaded, Notices } from "../components/states";
 import { type Column, Table, textColumn } from "../components/Table";
@@ -15,7 +15,7 @@ const TONES = { error: "bad", warning: "warn", info: "idle" } as const;
 const COLUMNS: Column<Finding>[] = [
   { title: "Severity", sort: rank, cell: ({ severity }) => <Badge tone={TONES[severity]}>{severity}</Badge> },
   textColumn("Code", (finding) => finding.code),
-  textColumn("Cluster", (finding) => finding.cluster),
+  { title: "Cluster", sort: (finding) => finding.cluster, cell: ({ cluster }) => <ClusterBadge name={cluster} /> },
   {
     title: "Object",
     sort: (finding) => finding.object,
@@ -83,7 +83,7 @@ export function Findings({ params, mesh }: ScreenProps) {
           {({ problems }) =>
             all.length === 0 ? (
               <Empty title="No findings">
-                {problems.length === 0
+                {problems.length === 0 && mesh.data?.clusters.every((it) => it.connected)
                   ? "The analysis found no problems in any cluster."
                   : "Some clusters could not be analyzed."}
               </Empty>

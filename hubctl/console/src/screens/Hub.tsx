@@ -1,5 +1,5 @@
 import type { Authority, Certificate, Hub as HubDocument, HubNode } from "../api";
-import { Badge, Card, Command, Heading, Message, Status, Tile } from "../components/basics";
+import { Badge, Card, ClusterBadge, Command, Heading, Message, Status, Tile } from "../components/basics";
 import { Loaded, Notices } from "../components/states";
 import { type Column, numberColumn, Table, textColumn } from "../components/Table";
 import { usePoll } from "../data/usePoll";
@@ -30,7 +30,7 @@ const CERTIFICATE_COLUMNS: Column<Certificate>[] = [
 ];
 
 const AUTHORITY_COLUMNS: Column<Authority>[] = [
-  textColumn("Cluster", (row) => row.cluster),
+  { title: "Cluster", sort: (row) => row.cluster, cell: (row) => <ClusterBadge name={row.cluster} /> },
   textColumn("Trust domain", (row) => row.trust_domain),
   { title: "Root", cell: (row) => <code title={row.fingerprint}>{fingerprint(row.fingerprint)}</code> },
   textColumn("Source", (row) => (row.provided ? "provided" : "generated")),

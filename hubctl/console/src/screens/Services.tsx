@@ -1,17 +1,18 @@
 import { useMemo } from "preact/hooks";
 import type { Presence } from "../api";
-import { Badge, Heading, ServiceLink } from "../components/basics";
+import { ClusterBadge, Heading, ServiceLink } from "../components/basics";
 import { RATE_COLUMNS } from "../components/figures";
 import { ChoiceFilter, NameFilter, SearchFilter } from "../components/filters";
 import { Loaded, Notices } from "../components/states";
 import { type Column, numberColumn, Table } from "../components/Table";
+import { useMembers } from "../data/members";
 import { usePoll } from "../data/usePoll";
 import { matches, total } from "../logic/collections";
 import { COMMANDS } from "../logic/commands";
 import { NONE, percent, plural } from "../logic/format";
 import { windowSeconds } from "../logic/location";
 import { hasErrors } from "../logic/rates";
-import { type ServiceRow, serviceRows, splitService } from "../logic/services";
+import { type ServiceRow, serviceRows, splitService, withoutDeadEndpoints } from "../logic/services";
 import type { ScreenProps } from "./screen";
 
 const BADGES_MAX = 4;
@@ -36,10 +37,11 @@ export function Services({ params, mesh }: ScreenProps) {
   const services = usePoll("/api/services", {});
   const traffic = usePoll("/api/traffic", { window: windowSeconds(params) });
   const { search = "", cluster, namespace, show } = params;
-  const all = useMemo(
-    () => serviceRows(services.data?.services ?? [], traffic.data?.edges ?? [], cluster),
-    [services.data, traffic.data, cluster],
-  );
+  const members = useMembers();
+  const all = useMemo(() => {
+    const announced = serviceRows(services.data?.services ?? [], traffic.data?.edges ?? [], cluster);
+    return announced.map((row) => ({ ...row, clusters: withoutDeadEndpoints(row.clusters, members) }));
+  }, [services.data, traffic.data, cluster, members]);
   const rows = all.filter(
     (row) =>
       matches(search, row.service) &&
@@ -101,7 +103,7 @@ function ClusterBadges({ clusters }: { clusters: Presence[] }) {
   return (
     <span class="badges">
       {clusters.slice(0, BADGES_MAX).map(({ cluster }) => (
-        <Badge key={cluster}>{cluster}</Badge>
+        <ClusterBadge key={cluster} name={cluster} />
       ))}
       {clusters.length > BADGES_MAX && <span class="muted">+{clusters.length - BADGES_MAX}</span>}
     </span>

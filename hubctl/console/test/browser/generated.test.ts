@@ -1,9 +1,7 @@
 // Sizes, states and names that a fleet on one machine cannot provide.
 
 import assert from "node:assert/strict";
-import { after, before, test, type TestContext } from "node:test";
-import type { Browser } from "playwright-core";
-import { bundle } from "../../scripts/bundle";
+import { test } from "node:test";
 import type { Explanation } from "../../src/api";
 import { parseLocation } from "../../src/logic/location";
 import { type Box, overlap } from "../../src/logic/routing";
@@ -14,8 +12,6 @@ import {
   hasMarks,
   hasNodes,
   hasRows,
-  launch,
-  newTab,
   panel,
   screenshot,
   shows,
@@ -28,38 +24,18 @@ import {
   generate,
   LARGE,
   link,
+  mesh,
   rates,
+  summary,
   tapEvent,
   traffic,
   unmeshedClient,
 } from "../support/generated";
-import { serve } from "../support/server";
+import { generatedSite } from "../support/site";
 
 const SMALL = generate({ clusters: 2, services: 3 });
 
-let browser: Browser | undefined;
-let files: Map<string, string>;
-before(async () => {
-  files = await bundle();
-  browser = await launch();
-});
-after(() => browser?.close());
-
-/** A tab on a server with these documents. The test fails if the page logs an error other than `expected`. */
-async function start(t: TestContext, documents: () => Documents | Promise<Documents>, expected?: RegExp) {
-  assert.ok(browser);
-  const server = await serve(() => Promise.resolve(files), documents);
-  const tab = await newTab(browser, server.url);
-  t.after(async () => {
-    await tab.page.close();
-    server.close();
-    assert.deepEqual(
-      tab.errors.filter((error) => !expected?.test(error)),
-      [],
-    );
-  });
-  return { ...tab, server, main: tab.page.getByRole("main") };
-}
+const start = generatedSite();
 
 test("20 clusters and 500 services can be filtered, grouped and searched", async (t) => {
   const large = generate(LARGE);
@@ -264,6 +240,12 @@ function named(text: string): Documents {
     connected: true,
     scope,
     copies: [text],
+    summary: summary({
+      versions: [{ component: text, version: text, processes: 1 }],
+      unreachable: [text],
+      rejectedObjects: [text],
+      rejectedObjectCount: 1,
+    }),
   };
   const members = [text, "b"].map((cluster) => ({ cluster, ...member }));
   const finding = { cluster: text, code: text, object: text, path: text, message: text, hint: text };
@@ -273,10 +255,10 @@ function named(text: string): Documents {
   };
   return {
     ...SMALL,
-    "/api/mesh": { meshId: text, version: text, hubAvailable: true, clusters: members, problems },
-    "/api/links": { links: [link(text, "b", { services: [call] })], problems },
+    "/api/mesh": { ...mesh(members), meshId: text, version: text, problems },
+    "/api/links": { links: [link(text, "b", { services: [call] })], silent: [], problems },
     "/api/traffic": { ...traffic([call]), problems },
-    "/api/services": { services: [{ service, clusters }], problems },
+    "/api/services": { services: [{ service, clusters, ports: [text] }], problems },
     "/api/service": {
       ...{ service, clusters, ports: [text], problems },
       routes: [{ cluster: text, host: text, rule: text, matches: text, action: text }],
@@ -289,6 +271,7 @@ function named(text: string): Documents {
       from: text,
       to: text,
       text,
+      callerIdentity: text,
       decision,
       servers: { [text]: { because: [text] } },
       unmeshedClient: unmeshedClient({ pod: text, gateway: text, claimedIdentity: text, denied: text }),
@@ -428,6 +411,7 @@ test("a client without a sidecar is named, and its calls are plain text", async 
 test("an explanation has the gateway's decision on a client without a sidecar", async (t) => {
   const explanation: Explanation = {
     ...{ from: "east/billing/worker", to: "cart.shop:80", text: "", servers: { "west/cart-1": {} } },
+    callerIdentity: "spiffe://east.demo/ns/isthmus-system/sa/gateway",
     decision: {
       ...{ host: "cart.shop.svc.clusterset.local", port: 80 },
       decision: { revision: 1, service: "shop/cart", protocol: "tcp", outcome: { outcome: "forward", tiers: [] } },

@@ -125,4 +125,5 @@ export async function copiedCommands(page: Page): Promise<string[]> {
 export const graphNodes = (page: Page) => page.getByRole("group", { name: /^Service graph/ }).getByRole("link");
 export const card = (page: Page, name: string) => page.getByRole("region", { name, exact: true });
 export const tile = (page: Page, name: string) => page.getByRole("group", { name, exact: true });
+export const notice = (page: Page, name: string) => page.getByRole("status", { name, exact: true });
 export const panel = (page: Page) => page.getByRole("complementary");

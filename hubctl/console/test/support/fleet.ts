@@ -8,8 +8,11 @@ import { type IncomingMessage, type OutgoingHttpHeaders, request } from "node:ht
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline";
+import type { Readable } from "node:stream";
 import { promisify } from "node:util";
 import { ROOT } from "../../scripts/bundle";
+
+const DASHBOARD = "hubctl dashboard --no-browser --port 0";
 
 /** Sends a GET request, and returns the status of the response. */
 export type Client = (url: string, headers?: OutgoingHttpHeaders) => Promise<number>;
@@ -20,6 +23,8 @@ export class Fleet {
   private readonly directory = mkdtempSync(join(tmpdir(), "isthmus-console-"));
   /** The process groups that `down` ends. */
   private readonly children: ChildProcess[] = [];
+  /** The table of processes. It is read once, because `fleet status` fails while a process is down. */
+  private status?: string;
 
   async up(file: string): Promise<void> {
     // The fleet's processes are not children of this one, so an interrupt would leave them running.
@@ -41,10 +46,24 @@ export class Fleet {
   }
 
   /** Starts the console with the files of dist/, and returns its address with the token. */
-  async dashboard(): Promise<string> {
-    const server = this.start("hubctl dashboard --no-browser --port 0");
-    for await (const line of createInterface(server.stdout)) return line;
-    assert.fail("hubctl dashboard exited without printing an address");
+  dashboard(): Promise<string> {
+    return address(this.start(DASHBOARD).stdout);
+  }
+
+  /** Like `dashboard`, on a machine that has a copy of the hub's credential, and knows no cluster. */
+  dashboardOfHub(): Promise<string> {
+    const home = join(this.directory, "elsewhere");
+    cpSync(join(this.directory, "operator.json"), join(home, "credential.json"));
+
+    const environment = 'env -u ISTHMUS_FLEET ISTHMUS_FLEETS="$1/fleets" XDG_CONFIG_HOME="$1"';
+    return address(this.start(`${environment} ${DASHBOARD} --operator "$1/credential.json"`, home).stdout);
+  }
+
+  /** Kills or starts all processes of a cluster. */
+  async cluster(action: "kill" | "start", cluster: string): Promise<void> {
+    this.status ??= await this.hubctl("fleet", "status");
+    const rows = this.status.split("\n").filter((row) => row.startsWith(`${cluster}/`));
+    for (const [name = ""] of rows.map((row) => row.split(" "))) await this.hubctl("fleet", action, name);
   }
 
   /** Runs a command line in Bash as a user would paste it, with this fleet selected. It runs until `down` at most. */
@@ -89,6 +108,11 @@ export class Fleet {
   private async run(words: string[]): Promise<string> {
     return (await promisify(execFile)(this.program, words)).stdout;
   }
+}
+
+async function address(output: Readable): Promise<string> {
+  for await (const line of createInterface(output)) return line;
+  assert.fail("hubctl dashboard exited without printing an address");
 }
 
 /** Ends a process group, because hubctl may have started itself again inside the fleet's network. */

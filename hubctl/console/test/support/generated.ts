@@ -4,10 +4,12 @@ import type {
   Cluster,
   Edge,
   Link,
+  Mesh,
   Peer,
   Rates,
   Routes,
   Service,
+  Summary,
   TapEvent,
   TapItem,
   Traffic,
@@ -106,6 +108,24 @@ export function link(from: string, to: string, overrides: Partial<Link> = {}): L
   };
 }
 
+export function member(cluster: string, overrides: Partial<Cluster> = {}): Cluster {
+  const trustDomain = `${cluster}.generated`;
+  return { cluster, trustDomain, state: "live", unreachableFrom: [], connected: true, ...overrides };
+}
+
+export function summary(overrides: Partial<Summary> = {}): Summary {
+  return {
+    ...{ ageMs: 4000, versions: [{ component: "agent", version: "0.7.0", processes: 1 }], caExpiresAtMs: 0 },
+    ...{ unreachable: [], notAccepted: [], rejectedFactsOf: [], omittedPeers: 0 },
+    ...{ rejectedObjects: [], rejectedObjectCount: 0 },
+    ...overrides,
+  };
+}
+
+export function mesh(clusters: Cluster[]): Mesh {
+  return { meshId: "generated", version: "0", hubAvailable: true, hubAnsweredAtMs: 0, clusters, problems: [] };
+}
+
 export function tapEvent(overrides: Partial<TapEvent> = {}): TapEvent {
   const { source, destination, service, protocol, reason } = edge("east/shop/web", "west/shop/cart");
   return {
@@ -152,6 +172,7 @@ export function generate(size: Size, tick = 0) {
   const services = Array.from({ length: size.services }, (_, index): Service => ({
     service: `${numbered(TEAMS, Math.floor(index / SERVICES_PER_NAMESPACE))}/${numbered(ROLES, index % SERVICES_PER_NAMESPACE)}`,
     clusters: homes(index).map((cluster) => ({ cluster, endpoints: 3, ready: 3, exported: true })),
+    ports: ["8080/http"],
   }));
   const edges = services.flatMap(({ service }, index) =>
     homes(index).flatMap((cluster) =>
@@ -168,9 +189,9 @@ export function generate(size: Size, tick = 0) {
   }));
   const problems: [] = [];
   return {
-    "/api/mesh": { meshId: "generated", version: "0", hubAvailable: true, clusters: names.map(member), problems },
+    "/api/mesh": mesh(names.map((name, index) => member(name, { state: index === 11 ? "stale" : "live" }))),
     "/api/traffic": traffic(edges),
-    "/api/links": { links: links(edges), problems },
+    "/api/links": { links: links(edges), silent: [], problems },
     "/api/history": { stepSeconds: 10, points, problems },
     "/api/services": { services, problems },
     "/api/service": {
@@ -207,11 +228,6 @@ function links(edges: Edge[]): Link[] {
       services: [...groupBy(group, (it) => it.service)].map(([service, own]) => ({ service, rates: sumEdges(own) })),
     }),
   );
-}
-
-function member(cluster: string, index: number): Cluster {
-  const state = index === 11 ? "stale" : "live";
-  return { cluster, trustDomain: `${cluster}.generated`, state, unreachableFrom: [], connected: true };
 }
 
 function numbered(words: string[], index: number): string {

@@ -124,7 +124,7 @@ test("each protocol between two workloads has a row, and a failing one comes fir
 
 test("services without traffic and hosts without a Service both have a row", () => {
   const external = { ...edge("east/shop/web", "//"), service: "example.com" };
-  const rows = serviceRows([{ service: "shop/idle", clusters: [] }], [external]);
+  const rows = serviceRows([{ service: "shop/idle", clusters: [], ports: [] }], [external]);
   assert.deepEqual(
     rows.map((row) => [row.service, row.rates.requests, row.remoteShare]),
     [
@@ -184,6 +184,13 @@ test("the log keeps the newest requests and counts all of them", () => {
   const log = appendItems(appendItems(EMPTY_LOG, events), [{ type: "lost", pod: "a", count: 7 }, ...events]);
   const total = 2 * events.length;
   assert.deepEqual([log.rows.length, log.rows[0]?.id, log.received, log.lost], [KEPT, total, total, 7]);
+});
+
+test("the log has only the current problems", () => {
+  const problems = [{ cluster: "west", message: "cannot tap" }];
+  const interrupted = appendItems(EMPTY_LOG, [{ type: "problems", problems }]);
+  assert.deepEqual(appendItems(interrupted, [{ type: "event", event: tapEvent() }]).problems, problems);
+  assert.deepEqual(appendItems(interrupted, [{ type: "problems", problems: [] }]).problems, []);
 });
 
 test("an outcome reports denials and gRPC errors before the HTTP status", () => {

@@ -5,15 +5,20 @@
 mod cache;
 mod clusters;
 mod hub;
+mod installations;
+mod links;
+mod marks;
 mod parts;
 mod query;
 mod refusal;
 mod services;
+mod tap;
 
+use std::cell::RefCell;
+use std::rc::Rc;
 use std::time::Duration;
 
 use admin_api::Failure;
-use admin_api::live::TapItem;
 use anyhow::Result;
 use futures_util::future::join_all;
 use http::StatusCode;
@@ -25,7 +30,9 @@ use crate::commands::explain;
 use crate::context::Context;
 use crate::installation::Installation;
 use crate::{findings, live};
-use cache::Cache;
+use clusters::HubAnswer;
+use installations::Installations;
+use links::KnownLinks;
 use parts::{part_within, successes};
 use query::Query;
 pub(super) use refusal::Refusal;
@@ -35,34 +42,45 @@ const OBJECTS_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(super) struct Api {
     context: Context,
-    installation: Cache<Installation>,
+    installations: Rc<Installations>,
+    hub_answer: RefCell<Option<HubAnswer>>,
+    known_links: RefCell<KnownLinks>,
 }
 
 pub(super) enum Reply {
     Document(Vec<u8>),
-    Tap(mpsc::Receiver<TapItem>),
+    Tap(mpsc::Receiver<Value>),
 }
 
 impl Api {
     pub(super) fn new(context: Context, installation: Installation) -> Self {
-        Self { context, installation: Cache::new(installation) }
+        let installations = Rc::new(Installations::new(context.clone(), installation));
+        Self { context, installations, hub_answer: RefCell::default(), known_links: RefCell::default() }
     }
 
     pub(super) async fn answer(&self, path: &str, query: &str) -> Result<Reply, Refusal> {
-        let (query, context) = (Query::parse(query), self.context.clone());
-        let current = self.installation.get(Box::pin(async move { context.current_installation().await })).await?;
+        let query = Query::parse(query);
+        let current = self.installations.current().await?;
         let installation = &*current;
+
         match path {
-            "/api/mesh" => document(&Box::pin(clusters::mesh(&self.context, installation)).await),
+            "/api/mesh" => document(&Box::pin(clusters::mesh(&self.context, installation, &self.hub_answer)).await),
             "/api/pods" => document(&clusters::pods(installation)),
             "/api/traffic" => document(&Box::pin(live::traffic(installation, query.window()?)).await),
-            "/api/links" => document(&Box::pin(live::links(installation, query.window()?)).await),
+            "/api/links" => {
+                let reading = Box::pin(live::links(installation, query.window()?)).await;
+                let silent = self.known_links.borrow_mut().update(&reading);
+                document(&json!({"links": reading.links, "silent": silent, "problems": reading.problems}))
+            }
             "/api/history" => document(&Box::pin(live::history(installation, query.optional("service"))).await),
             "/api/services" => document(&Box::pin(services::list(installation)).await),
             "/api/service" => document(&Box::pin(services::details(installation, query.required("name")?)).await),
             "/api/findings" => document(&Box::pin(all_findings(installation)).await?),
             "/api/hub" => document(&Box::pin(hub::status(&self.context, installation)).await),
-            "/api/tap" => live::tap(installation, query.tap()?).map(Reply::Tap).map_err(Refusal::invalid),
+            "/api/tap" => {
+                let items = tap::start(Rc::clone(&self.installations), installation, query.tap()?);
+                items.map(Reply::Tap).map_err(Refusal::invalid)
+            }
             "/api/explain" => {
                 let explained = Box::pin(explain::explain(installation, query.explain()?)).await;
                 let explained = explained.map_err(Refusal::invalid)?;

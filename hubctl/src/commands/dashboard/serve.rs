@@ -5,7 +5,6 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use admin_api::Failure;
-use admin_api::live::TapItem;
 use anyhow::Result;
 use http::header::{ALLOW, CONTENT_TYPE, LOCATION};
 use http::{HeaderValue, Request, Response, StatusCode};
@@ -13,6 +12,7 @@ use http_body_util::combinators::UnsyncBoxBody;
 use http_body_util::{BodyExt as _, Full, StreamBody};
 use hyper::body::{Bytes, Frame, Incoming};
 use hyper_util::rt::{TokioIo, TokioTimer};
+use serde_json::Value;
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 
@@ -108,9 +108,9 @@ fn whole(status: StatusCode, media_type: &str, content: Bytes) -> Result<Respons
 }
 
 /// Server-sent events. When the browser leaves, the receiver is dropped, which ends the tap.
-fn events(items: mpsc::Receiver<TapItem>) -> Body {
+fn events(items: mpsc::Receiver<Value>) -> Body {
     let frames = futures_util::stream::unfold(items, |mut items| async move {
-        let json = serde_json::to_string(&items.recv().await?).ok()?;
+        let json = items.recv().await?;
         Some((Ok(Frame::data(Bytes::from(format!("data: {json}\n\n")))), items))
     });
     StreamBody::new(frames).boxed_unsync()

@@ -6,11 +6,13 @@ import { load } from "../../logic/load";
 import { type Pair, type Point, ring } from "../../logic/map";
 import { health, linkMarks } from "../../logic/marks";
 import { shareOf, sumEdges } from "../../logic/rates";
-import { clusterStatus } from "../../logic/status";
+import { clusterStatus, LINK_TONES } from "../../logic/status";
 
 /** Up to this many clusters are cards with labelled links. More are dots on a ring. */
 const CARDS_MAX = 4;
-const CARD = { width: 200, height: 100 };
+const CARD = { width: 200, height: 116 };
+/** The characters of a name that fit on a card, in the usual and in the small font. */
+const NAME_FITS = { usual: 17, small: 24 };
 
 interface Props {
   clusters: Cluster[];
@@ -84,12 +86,13 @@ function Line({ pair, from, to, cards, emphasis, weight }: LineProps) {
   // Two diagonals cross in the center, so their labels move toward the upper end.
   const diagonal = from.x === -to.x && from.y === -to.y && from.y !== 0;
   const along = diagonal ? (from.y < 0 ? 0.33 : 0.67) : 0.5;
-  const summary = worst.state === "down" ? "down" : `${transport(worst)} · ${millis(worst.rttMs)}`;
+  const isMeasured = worst.state === "up" || worst.state === "degraded";
+  const summary = isMeasured ? `${transport(worst)} · ${millis(worst.rttMs)}` : worst.state;
   const label = `Link between ${pair.ends.join(" and ")}, ${mark?.text ?? worst.state}`;
   return (
     // With many links, the keyboard reaches them through the table instead.
     <a
-      class={`link ${mark?.tone ?? "good"} ${emphasis}`}
+      class={`link ${mark?.tone ?? LINK_TONES[worst.state]} ${emphasis}`}
       href={hrefWith({ link: pair.id, cluster: "" })}
       aria-label={label}
       tabindex={cards ? 0 : -1}
@@ -117,12 +120,12 @@ function ClusterCard({ cluster, rates }: { cluster: Cluster; rates: Rates }) {
   return (
     <g transform={`translate(${-CARD.width / 2} ${-CARD.height / 2})`}>
       <rect class="shape" {...CARD} rx="12" />
-      <circle class={`dot ${tone}`} cx="20" cy="24" r="4.5" />
-      <text class="title" x="32" y="29.5">
-        {ellipsis(cluster.cluster, 19 - text.length)}
+      <text class={`title ${cluster.cluster.length > NAME_FITS.usual ? "long" : ""}`} x="16" y="29">
+        {ellipsis(cluster.cluster, NAME_FITS.small)}
       </text>
-      <text x={CARD.width - 16} y="28.5" text-anchor="end">
-        {text}
+      <circle class={`dot ${tone}`} cx="20.5" cy="44.5" r="4.5" />
+      <text class="state" x="31" y="49">
+        {ellipsis(text, 27)}
       </text>
       {cluster.scope && (
         <g class="tag" transform={`translate(${CARD.width - 46} 0)`}>
@@ -132,17 +135,17 @@ function ClusterCard({ cluster, rates }: { cluster: Cluster; rates: Rates }) {
           </text>
         </g>
       )}
-      <path class="rule" d={`M1,44H${CARD.width - 1}`} />
-      <text class="value" x="16" y="70">
+      <path class="rule" d={`M1,60H${CARD.width - 1}`} />
+      <text class="value" x="16" y="86">
         {load(rates)}
       </text>
-      <text x="16" y="87">
+      <text x="16" y="103">
         served
       </text>
-      <text class={`value ${health(rates)}`} x="112" y="70">
+      <text class={`value ${health(rates)}`} x="112" y="86">
         {percent(shareOf(rates, "succeeded"))}
       </text>
-      <text x="112" y="87">
+      <text x="112" y="103">
         success
       </text>
     </g>

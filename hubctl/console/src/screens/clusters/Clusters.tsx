@@ -6,18 +6,25 @@ import { Icon } from "../../components/Icon";
 import { Empty, Loaded, Notices } from "../../components/states";
 import { type Column, numberColumn, Table, textColumn } from "../../components/Table";
 import { TrafficTiles } from "../../components/TrafficTiles";
+import { useMembers } from "../../data/members";
 import { hrefWith } from "../../data/useLocation";
 import { usePoll } from "../../data/usePoll";
 import { sortBy } from "../../logic/collections";
 import { COMMANDS } from "../../logic/commands";
 import { byteRate, dialler, millis, NONE, percent, plural, rate, transport } from "../../logic/format";
+import { allLinks } from "../../logic/links";
 import { windowSeconds } from "../../logic/location";
 import { linkSeverity, pairId, pairs } from "../../logic/map";
 import { lossTone } from "../../logic/marks";
+import { byState } from "../../logic/members";
 import { LINK_TONES } from "../../logic/status";
 import type { ScreenProps } from "../screen";
 import { ClusterMap } from "./ClusterMap";
+import { MemberList } from "./MemberList";
 import { ClusterPanel, LinkPanel } from "./panels";
+
+/** The names of more clusters do not fit around the map, so the list of members takes its place. */
+const MAPPED_MAX = 30;
 
 const COLUMNS: Column<Link>[] = [
   {
@@ -49,7 +56,11 @@ export function Clusters({ params, mesh }: ScreenProps) {
   const history = usePoll("/api/history", {});
   const clusters = sortBy(mesh.data?.clusters ?? [], (cluster) => cluster.cluster);
   const edges = traffic.data?.edges ?? [];
-  const lines = pairs(links.data?.links ?? []);
+  const members = useMembers();
+  const known = links.data && allLinks(links.data, edges, members);
+  const lines = pairs(known ?? []);
+  const isQueried = clusters.length === 0 || clusters.some((it) => it.connected);
+  const isMapped = clusters.length <= MAPPED_MAX;
   const cluster = clusters.find(({ cluster }) => cluster === params.cluster);
   const pair = lines.find(({ id }) => id === params.link);
   const listed = (all: Link[]) =>
@@ -67,29 +78,33 @@ export function Clusters({ params, mesh }: ScreenProps) {
         <CopyNotice key={member.cluster} cluster={member} />
       ))}
       <div class="tiles">
-        <ClustersTile clusters={mesh.data?.clusters} links={links.data?.links} />
-        <TrafficTiles edges={traffic.data?.edges} />
+        <ClustersTile clusters={mesh.data?.clusters} links={known} />
+        <TrafficTiles edges={isQueried ? traffic.data?.edges : undefined} />
       </div>
       <div class="overview">
-        <section class="card canvas" aria-label="Cluster map">
-          <Loaded from={mesh}>
-            {() =>
-              clusters.length === 0 ? (
-                <Empty title="No clusters yet">
-                  Add a cluster with <code>hubctl join-cluster</code>.
-                </Empty>
-              ) : (
-                <ClusterMap
-                  clusters={clusters}
-                  pairs={lines}
-                  edges={edges}
-                  cluster={cluster?.cluster}
-                  link={pair?.id}
-                />
-              )
-            }
-          </Loaded>
-        </section>
+        {isMapped ? (
+          <section class="card canvas" aria-label="Cluster map">
+            <Loaded from={mesh}>
+              {() =>
+                clusters.length === 0 ? (
+                  <Empty title="No clusters yet">
+                    Add a cluster with <code>hubctl join-cluster</code>.
+                  </Empty>
+                ) : (
+                  <ClusterMap
+                    clusters={clusters}
+                    pairs={lines}
+                    edges={edges}
+                    cluster={cluster?.cluster}
+                    link={pair?.id}
+                  />
+                )
+              }
+            </Loaded>
+          </section>
+        ) : (
+          <MemberList clusters={clusters} params={params} />
+        )}
         {cluster ? (
           <ClusterPanel cluster={cluster} edges={edges} />
         ) : pair ? (
@@ -112,17 +127,22 @@ export function Clusters({ params, mesh }: ScreenProps) {
         aside={<Command text={COMMANDS.links({ ...params, cluster: cluster?.cluster })} />}
       >
         <Loaded from={links}>
-          {(data) => (
+          {() => (
             <Table
               columns={COLUMNS}
-              rows={listed(data.links)}
+              rows={listed(known ?? [])}
               id={(link) => `${link.from} ${link.to}`}
               page={20}
-              empty="No links. Gateways connect when one cluster imports a service from another."
+              empty={
+                isQueried
+                  ? "No links. Gateways connect when one cluster imports a service from another."
+                  : "Links are known only for the clusters that hubctl queries."
+              }
             />
           )}
         </Loaded>
       </Card>
+      {isMapped && clusters.length > 0 && <MemberList clusters={clusters} params={params} />}
     </>
   );
 }
@@ -144,9 +164,13 @@ function CopyNotice({ cluster: { cluster, copies } }: { cluster: Cluster }) {
 
 function ClustersTile({ clusters, links }: { clusters?: Cluster[]; links?: Link[] }) {
   const unhealthy = links?.filter((link) => link.state !== "up").length ?? 0;
+  const notLive = byState(clusters ?? []).filter(({ state }) => state !== "live");
   return (
-    <Tile label="Clusters" value={clusters ? String(clusters.length) : NONE}>
-      {links && `${links.length - unhealthy} of ${plural(links.length, "link")} up`}
+    <Tile label="Clusters" value={clusters ? clusters.length.toLocaleString("en-US") : NONE}>
+      {links && links.length > 0 && <div>{`${links.length - unhealthy} of ${plural(links.length, "link")} up`}</div>}
+      {notLive.map(({ state, names }) => (
+        <div key={state}>{`${names.length} ${state}`}</div>
+      ))}
     </Tile>
   );
 }

@@ -1,15 +1,20 @@
-import type { Cluster, Edge, Link, Scope } from "../../api";
+import { Fragment } from "preact";
+import type { Cluster, Edge, Link, Scope, Summary } from "../../api";
 import { Facts, Panel, ServiceLink, Status } from "../../components/basics";
 import { resultFacts } from "../../components/figures";
 import { href, setParams } from "../../data/useLocation";
 import { sortBy } from "../../logic/collections";
-import { byteRate, bytes, millis, percent, relativeTime, transport } from "../../logic/format";
+import { byteRate, bytes, duration, millis, percent, relativeTime, transport } from "../../logic/format";
 import { load } from "../../logic/load";
 import type { Pair } from "../../logic/map";
+import { claimedProblems, someNames } from "../../logic/members";
 import { bytesPerSecond, crossesClusters, sumEdges } from "../../logic/rates";
 import { clusterStatus, drainFact, LINK_TONES, scopeEntries } from "../../logic/status";
 
 const SERVICES_MAX = 8;
+const NAMES_MAX = 20;
+
+const peers = (names: string[] = []) => someNames(names, { most: NAMES_MAX });
 
 const close = () => setParams({ cluster: "", link: "" });
 
@@ -26,7 +31,9 @@ export function ClusterPanel({ cluster, edges }: { cluster: Cluster; edges: Edge
       <Facts
         facts={{
           State: <Status tone={tone}>{text}</Status>,
-          "Unreachable from": cluster.unreachableFrom.join(", "),
+          "Unreachable from": peers(cluster.unreachableFrom),
+          "Not accepted by": peers(cluster.notAcceptedBy),
+          "Revoked by": peers(cluster.revokedBy),
           Copies: cluster.copies?.map((copy) => <div key={copy}>{copy}</div>),
           ...drainFact(cluster),
           Lease: cluster.lease,
@@ -37,6 +44,7 @@ export function ClusterPanel({ cluster, edges }: { cluster: Cluster; edges: Edge
         }}
       />
       {cluster.scope && <ScopeFacts scope={cluster.scope} />}
+      {cluster.summary && <SummaryFacts summary={cluster.summary} />}
       <h3>Traffic</h3>
       <Facts
         facts={{
@@ -55,18 +63,52 @@ export function ClusterPanel({ cluster, edges }: { cluster: Cluster; edges: Edge
   );
 }
 
+function SummaryFacts({ summary }: { summary: Summary }) {
+  const { ageMs, versions, rejectedObjects, rejectedObjectCount, caExpiresAtMs } = summary;
+  const problems = claimedProblems(summary, Date.now());
+  return (
+    <>
+      <h3>Reported by its agent {duration(ageMs / 1000)} ago</h3>
+      <Facts
+        facts={{
+          Problems: problems.length > 0 ? problems.map((problem) => <div key={problem}>{problem}</div>) : "none",
+          "Rejected objects": someNames(rejectedObjects, { count: rejectedObjectCount, most: NAMES_MAX }),
+          Versions: versions.map(({ component, version, processes }) => (
+            <div key={`${component} ${version}`}>{`${component} ${version} × ${processes}`}</div>
+          )),
+          "CA expires": caExpiresAtMs > 0 ? relativeTime(caExpiresAtMs, Date.now()) : null,
+        }}
+      />
+    </>
+  );
+}
+
 function ScopeFacts({ scope }: { scope: Scope }) {
   return (
     <>
       <h3>Scope</h3>
       <Facts
         facts={{
-          "May export": scopeEntries(scope.mayExport),
-          "May import": scopeEntries(scope.mayImport),
-          "May call as": scopeEntries(scope.mayCallAs),
-          Peers: scopeEntries(scope.peers),
+          "May export": <Entries entries={scope.mayExport} />,
+          "May import": <Entries entries={scope.mayImport} />,
+          "May call as": <Entries entries={scope.mayCallAs} />,
+          Peers: <Entries entries={scope.peers} />,
         }}
       />
+    </>
+  );
+}
+
+/** Lines break between the entries, and not at their hyphens. */
+function Entries({ entries }: { entries: string[] }) {
+  const words = scopeEntries(entries).split(" ");
+  return (
+    <>
+      {words.map((word, index) => (
+        <Fragment key={index}>
+          <span class="entry">{word}</span>{" "}
+        </Fragment>
+      ))}
     </>
   );
 }
@@ -88,6 +130,7 @@ function Direction({ link }: { link: Link }) {
       <h3>
         {link.from} → {link.to} <Status tone={LINK_TONES[link.state]}>{link.state}</Status>
       </h3>
+      {link.paths.length === 0 && <p class="muted">The gateways of {link.from} do not answer.</p>}
       {link.splicing === "suggested" && (
         <p class="muted">
           This link is short, clean and busy, so splicing would make it faster and save CPU. Set{" "}

@@ -1,13 +1,12 @@
 import { useMemo } from "preact/hooks";
 import { Icon, IconButton } from "../../components/Icon";
 import { sortBy } from "../../logic/collections";
-import { ellipsis } from "../../logic/format";
 import { type Arrow, nodesOf, type Served } from "../../logic/graph";
 import { labelRoom, placeLabels } from "../../logic/labels";
 import { layOut } from "../../logic/layout";
 import { severity } from "../../logic/marks";
 import { isIdle, NO_TRAFFIC } from "../../logic/rates";
-import { ArrowLabel, Node } from "./shapes";
+import { ArrowLabel, ClusterBox, Node } from "./shapes";
 import { useViewport } from "./useViewport";
 
 const COLORS = ["idle", "accent", "warn", "bad"] as const;
@@ -65,12 +64,7 @@ export function Drawing({ arrows, served, selected, note }: Props) {
         </defs>
         <g transform={viewport.transform}>
           {[...layout.clusters].map(([name, box]) => (
-            <g key={name} class="cluster-box">
-              <rect {...box} rx="14" />
-              <text x={box.x + 14} y={box.y + 22}>
-                {ellipsis(name, 26)}
-              </text>
-            </g>
+            <ClusterBox key={name} name={name} box={box} />
           ))}
           {routed.map(({ arrow, path, classes }) => (
             <path

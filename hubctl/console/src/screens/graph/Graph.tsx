@@ -3,6 +3,7 @@ import type { Link, Traffic } from "../../api";
 import { Heading } from "../../components/basics";
 import { ChoiceFilter, NameFilter, SearchFilter } from "../../components/filters";
 import { Empty, Loaded, Notices } from "../../components/states";
+import { useMembers } from "../../data/members";
 import { href } from "../../data/useLocation";
 import { usePoll } from "../../data/usePoll";
 import { COMMANDS } from "../../logic/commands";
@@ -17,6 +18,7 @@ import {
   nodesOf,
   retain,
   servedByNode,
+  withClusterMarks,
 } from "../../logic/graph";
 import { type Params, windowSeconds } from "../../logic/location";
 import { network } from "../../logic/network";
@@ -87,6 +89,7 @@ export function Graph({ params, mesh }: ScreenProps) {
 function View({ traffic, links, params }: { traffic: Traffic; links?: Link[]; params: Params }) {
   const { cluster, namespace, search, show, group } = params;
   const memory = useRef<{ grouping?: Grouping; drawn: Arrow[] }>({ drawn: [] });
+  const members = useMembers();
   const { grouping, all, drawn, served } = useMemo(() => {
     const crossed = network(links ?? []);
     const filtered = filterEdges(traffic.edges, { cluster, namespace, search, show }, crossed);
@@ -95,8 +98,9 @@ function View({ traffic, links, params }: { traffic: Traffic; links?: Link[]; pa
     const drawn = retain(memory.current.drawn, all);
     if (drawn.length > 0) memory.current = { grouping, drawn };
     // A filter that hides some of a workload's clients must not change its health.
-    return { grouping, all, drawn, served: servedByNode(servers(traffic, crossed), grouping) };
-  }, [traffic, links, cluster, namespace, search, show, group]);
+    const received = servedByNode(servers(traffic, crossed), grouping);
+    return { grouping, all, drawn, served: withClusterMarks(received, nodesOf(drawn), members) };
+  }, [traffic, links, members, cluster, namespace, search, show, group]);
 
   if (drawn.length === 0) {
     return (

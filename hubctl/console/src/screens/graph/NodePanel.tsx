@@ -1,4 +1,4 @@
-import { Badge, Facts, Panel, ServiceLink } from "../../components/basics";
+import { ClusterBadge, Facts, Panel, ServiceLink } from "../../components/basics";
 import { Marks, NoMtls, resultFacts, ViewDetails } from "../../components/figures";
 import { href, hrefWith, setParams } from "../../data/useLocation";
 import { distinct, sortBy } from "../../logic/collections";
@@ -24,7 +24,7 @@ export function NodePanel({ node, arrows, served, grouping }: Props) {
       {served && <Marks marks={served.marks} />}
       <Facts
         facts={{
-          Cluster: cluster,
+          Cluster: cluster && <ClusterBadge name={cluster} />,
           Namespace: grouped ? null : namespace,
           Services:
             grouped || services.length === 0
@@ -60,7 +60,7 @@ function Neighbors({ title, arrows, end }: { title: string; arrows: Arrow[]; end
         {sortBy(arrows, (arrow) => arrow.id).map((arrow) => (
           <li key={arrow.id}>
             <span>
-              {arrow[end].title} {arrow[end].cluster && <Badge>{arrow[end].cluster}</Badge>}{" "}
+              {arrow[end].title} {arrow[end].cluster && <ClusterBadge name={arrow[end].cluster} />}{" "}
               {arrow.plaintext && <NoMtls claim={arrow.claim} />}
             </span>
             <span>{load(arrow.rates)}</span>

@@ -1,7 +1,8 @@
-// The nodes of the service graph, and the labels of its arrows. A mark has a symbol and words as well as a color.
+// The clusters and nodes of the service graph, and the labels of its arrows. A mark has a symbol and words as well as a color.
 
 import { MARK_ICONS } from "../../components/figures";
 import { PATHS } from "../../components/Icon";
+import { useMembers } from "../../data/members";
 import { hrefWith } from "../../data/useLocation";
 import { ellipsis, reason } from "../../logic/format";
 import type { Arrow, GraphNode, Served } from "../../logic/graph";
@@ -12,10 +13,33 @@ import type { Point } from "../../logic/map";
 import { describeMarks } from "../../logic/marks";
 import { isIdle } from "../../logic/rates";
 import type { Box } from "../../logic/routing";
+import { notableStatus } from "../../logic/status";
 
 const SYMBOLS = { ...MARK_ICONS, plaintext: "unlocked" } as const;
 
 const nameOf = (node: GraphNode) => [node.title, node.cluster].filter(Boolean).join(" in ");
+
+/** The frame around the nodes of a cluster. Its status is on the lower edge, where a long name cannot run into it. */
+export function ClusterBox({ name, box }: { name: string; box: Box }) {
+  const status = notableStatus(useMembers().get(name));
+  const tag = { width: lineWidth({ text: status?.text ?? "" }) + 16, height: 18 };
+  return (
+    <g class={`cluster-box ${status?.tone ?? ""}`}>
+      <rect {...box} rx="14" />
+      <text x={box.x + 14} y={box.y + 22}>
+        {ellipsis(name, 26)}
+      </text>
+      {status && (
+        <g class="tag" transform={`translate(${box.x + 14} ${box.y + box.height - tag.height / 2})`}>
+          <rect {...tag} rx="9" />
+          <text x={tag.width / 2} y="13" text-anchor="middle">
+            {status.text}
+          </text>
+        </g>
+      )}
+    </g>
+  );
+}
 
 export function ArrowLabel({ arrow, at, classes }: { arrow: Arrow; at: Point; classes: string }) {
   const { from, to, marks, plaintext, claim, services, reasons } = arrow;
@@ -77,7 +101,7 @@ export function Node({ node, box, emphasis, served: { rates, marks }, onFocus }:
           {ellipsis(node.title, 16)}
         </text>
         <text x="27" y={second}>
-          {ellipsis(node.subtitle, 18 - served.length)}
+          {ellipsis(node.subtitle, 17 - served.length)}
         </text>
         <text x={NODE.width - 11} y={second} text-anchor="end">
           {served}

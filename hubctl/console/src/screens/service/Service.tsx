@@ -1,15 +1,16 @@
 import type { Presence } from "../../api";
-import { Badge, Card, Heading, Status } from "../../components/basics";
+import { Badge, Card, ClusterBadge, Heading, Status } from "../../components/basics";
 import { Chart, LATENCY_SERIES, requestSeries } from "../../components/Chart";
 import { Loaded, Notices } from "../../components/states";
-import { type Column, Table, textColumn } from "../../components/Table";
+import { type Column, Table } from "../../components/Table";
 import { TrafficTiles } from "../../components/TrafficTiles";
+import { useMembers } from "../../data/members";
 import { href } from "../../data/useLocation";
 import { usePoll } from "../../data/usePoll";
 import { COMMANDS } from "../../logic/commands";
 import { duration, millis, rate } from "../../logic/format";
 import { windowSeconds } from "../../logic/location";
-import { splitService } from "../../logic/services";
+import { splitService, withoutDeadEndpoints } from "../../logic/services";
 import type { ScreenProps } from "../screen";
 import { Clients } from "./Clients";
 import { Responses } from "./Responses";
@@ -18,7 +19,7 @@ import { Splits } from "./Splits";
 import { Versions } from "./Versions";
 
 const ENDPOINT_COLUMNS: Column<Presence>[] = [
-  textColumn("Cluster", (row) => row.cluster),
+  { title: "Cluster", sort: (row) => row.cluster, cell: (row) => <ClusterBadge name={row.cluster} /> },
   {
     title: "Ready",
     cell: ({ ready, endpoints }) => (
@@ -40,6 +41,7 @@ export function Service({ params }: ScreenProps) {
   const details = usePoll("/api/service", { name: service });
   const traffic = usePoll("/api/traffic", { window });
   const history = usePoll("/api/history", { service });
+  const members = useMembers();
   const edges = traffic.data?.edges.filter((edge) => edge.service === service);
   return (
     <>
@@ -77,7 +79,7 @@ export function Service({ params }: ScreenProps) {
             {({ clusters }) => (
               <Table
                 columns={ENDPOINT_COLUMNS}
-                rows={clusters}
+                rows={withoutDeadEndpoints(clusters, members)}
                 id={(row) => row.cluster}
                 empty="No cluster has a Service with this name"
               />

@@ -31,6 +31,15 @@ struct Presence {
     weights: Vec<ExportedWeights>,
 }
 
+/// A service in all clusters.
+#[derive(Default)]
+struct Service {
+    /// By cluster.
+    presences: BTreeMap<String, Presence>,
+    /// `<port>/<protocol>` of each port.
+    ports: BTreeSet<String>,
+}
+
 /// A row of a command, with the cluster that it is about.
 #[derive(Serialize)]
 struct InCluster<'a, Row> {
@@ -41,7 +50,10 @@ struct InCluster<'a, Row> {
 
 pub(super) async fn list(installation: &Installation) -> Value {
     let (services, problems) = presences(installation).await;
-    let row = |(service, clusters): (String, BTreeMap<String, Presence>)| json!({"service": service, "clusters": Vec::from_iter(clusters.into_values())});
+    let row = |(service, Service { presences, ports }): (String, Service)| {
+        let clusters = Vec::from_iter(presences.into_values());
+        json!({"service": service, "clusters": clusters, "ports": ports})
+    };
     json!({"services": services.into_iter().map(row).collect::<Vec<_>>(), "problems": problems})
 }
 
@@ -73,7 +85,7 @@ pub(super) async fn details(installation: &Installation, name: &str) -> Value {
     ports.dedup();
     json!({
         "service": name,
-        "clusters": Vec::from_iter(services.remove(name).unwrap_or_default().into_values()),
+        "clusters": Vec::from_iter(services.remove(name).unwrap_or_default().presences.into_values()),
         "ports": ports.iter().map(|(number, protocol)| format!("{number}/{protocol}")).collect::<Vec<_>>(),
         "routes": route_rows,
         "policies": policy_rows,
@@ -123,8 +135,8 @@ async fn view(sidecar: Option<&Sidecar>) -> Result<Option<View>> {
     Ok(Some(Box::pin(sidecar.admin.get_document(&GetView, PART_TIMEOUT)).await?.view.read()?))
 }
 
-/// By service and cluster. For a cluster whose agent cannot be queried, the exports that others import are used.
-async fn presences(installation: &Installation) -> (BTreeMap<String, BTreeMap<String, Presence>>, Vec<Problem>) {
+/// By name. For a cluster whose agent cannot be queried, the exports that others import are used.
+async fn presences(installation: &Installation) -> (BTreeMap<String, Service>, Vec<Problem>) {
     let reads = installation.clusters.iter().map(|cluster| {
         part(&cluster.name, "its services", async {
             let agent = &cluster.agent;
@@ -136,10 +148,13 @@ async fn presences(installation: &Installation) -> (BTreeMap<String, BTreeMap<St
         })
     });
     let mut problems = installation.unreadable.clone();
-    let mut services: BTreeMap<String, BTreeMap<String, Presence>> = BTreeMap::new();
+    let mut services: BTreeMap<String, Service> = BTreeMap::new();
     for (cluster, own, imports) in successes(join_all(reads).await, &mut problems) {
         for it in own {
-            let presence = services.entry(it.service).or_default().entry(cluster.clone()).or_default();
+            let service = services.entry(it.service).or_default();
+            service.ports.extend(it.ports);
+
+            let presence = service.presences.entry(cluster.clone()).or_default();
             let weights = std::mem::take(&mut presence.weights);
             *presence = Presence {
                 cluster: cluster.clone(),
@@ -159,9 +174,10 @@ async fn presences(installation: &Installation) -> (BTreeMap<String, BTreeMap<St
                     exported: true,
                     weights: Vec::new(),
                 };
-                let presence =
-                    services.entry(export.service).or_default().entry(from.cluster.clone()).or_insert(imported);
-                presence.weights = export.weights;
+
+                let service = services.entry(export.service).or_default();
+                service.ports.extend(export.protocols);
+                service.presences.entry(from.cluster.clone()).or_insert(imported).weights = export.weights;
             }
         }
     }
