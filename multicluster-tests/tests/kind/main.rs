@@ -5,6 +5,7 @@
 mod adoption;
 mod clustered;
 mod conformance;
+mod console;
 mod evacuation;
 mod everyday;
 mod faults;
