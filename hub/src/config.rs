@@ -44,7 +44,7 @@ pub struct Config {
     pub timing: TimingConfig,
     /// The feature level at which a new hub begins.
     pub initial_feature_level: FeatureLevel,
-    /// The clusters that may join without a secret.
+    /// The clusters that may join without a secret, until the state has its own list.
     pub joins: Vec<ListedCluster>,
 }
 

@@ -9,8 +9,10 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use api::hub::hub_backup_server::HubBackupServer;
+use api::hub::hub_decisions_server::HubDecisionsServer;
 use api::hub::hub_peer_server::HubPeerServer;
 use api::hub::hub_server::HubServer;
+use api::hub::join_decisions_server::JoinDecisionsServer;
 use api::hub::join_server::JoinServer;
 use hub_state::Role;
 use mesh::model::TrustDomain;
@@ -27,9 +29,11 @@ use crate::api::HubService;
 use crate::backup::BackupService;
 use crate::config::Config;
 use crate::consensus::Consensus;
+use crate::decisions::DecisionService;
 use crate::disk::Disk;
 use crate::environment::Machine;
 use crate::join::{JoinEntries, JoinService};
+use crate::mesh_file::MeshService;
 use crate::metrics::Metrics;
 use crate::node::{Inner, Node};
 use crate::peer::{self, PeerChannels};
@@ -42,6 +46,8 @@ use crate::trust::{CertificateService, CredentialService, NodeTrust};
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(3);
 /// The largest message from a client: a transaction.
 const CLIENT_MESSAGE_MAX: usize = 8 * 1024 * 1024;
+/// The largest message on the join listener.
+const ANONYMOUS_MESSAGE_MAX: usize = 256 * 1024;
 /// The largest message to a client: a snapshot of what it sees.
 const CLIENT_RESPONSE_MAX: usize = 64 * 1024 * 1024;
 const STREAMS_PER_CONNECTION: u32 = 256;
@@ -52,7 +58,7 @@ const KEEP_ALIVE: Duration = Duration::from_secs(10);
 pub struct Listeners {
     /// Mutual TLS: `Hub` and `HubPeer`.
     pub api: TcpListener,
-    /// TLS: `Join` only.
+    /// TLS: `Join` and `JoinDecisions` only.
     pub join: TcpListener,
     /// The admin listener (plain HTTP).
     pub admin: TcpListener,
@@ -106,7 +112,8 @@ pub async fn serve(config: Config, listeners: Listeners, shutdown: Shutdown) -> 
     let transport = PeerChannels::new(credentials.clone(), TrustDomain::of_hub(&config.mesh_id))?;
     let consensus =
         Consensus::start(config.consensus(), opened, transport, Arc::new(Machine(disk)), metrics.clone()).await?;
-    let node = Node { inner: Arc::new(Inner { mesh: config.mesh_id.clone(), consensus, credentials, metrics }) };
+    let (mesh, started, has_key_since) = (config.mesh_id.clone(), tokio::time::Instant::now(), Default::default());
+    let node = Node { inner: Arc::new(Inner { mesh, consensus, credentials, metrics, started, has_key_since }) };
 
     let background = CancellationToken::new();
     telemetry::spawn(background.clone().run_until_cancelled_owned(Arc::clone(&trust).run(node.clone())));
@@ -152,10 +159,12 @@ async fn serve_listeners(
     let join = listeners::accept_join(node, listeners.join, &draining)?;
     let feed = crate::watch::Feed::start(node.replica().clone(), draining.clone());
     let hub = HubService { node: node.clone(), feed, trust: Arc::clone(trust), draining: draining.clone() };
+    let decisions = DecisionService::start(node.clone(), Arc::clone(trust), draining.clone());
     let entries = Arc::new(JoinEntries::new(&config.joins));
     // Dropping the set ends the task.
     let mut refreshing = tokio::task::JoinSet::new();
-    refreshing.spawn(Arc::clone(&entries).refresh_keys(node.clone()));
+    refreshing.spawn(Arc::clone(&entries).run(node.clone()));
+    let mesh_service = MeshService::server(node.clone(), Arc::clone(&entries));
     let join_service = JoinService { node: node.clone(), trust: Arc::clone(trust), entries };
     let admin = admin::admin(node, registry, readiness)
         .with_debug_clients(telemetry::DebugClients::localhost_and(&config.debug_from));
@@ -166,6 +175,10 @@ async fn serve_listeners(
             HubServer::new(hub)
                 .max_decoding_message_size(CLIENT_MESSAGE_MAX)
                 .max_encoding_message_size(CLIENT_RESPONSE_MAX),
+            require_role(node, trust, |role| matches!(role, Role::Operator | Role::Agent(_))),
+        ))
+        .add_service(InterceptedService::new(
+            HubDecisionsServer::new(decisions.clone()),
             require_role(node, trust, |role| matches!(role, Role::Operator | Role::Agent(_))),
         ))
         .add_service(InterceptedService::new(
@@ -186,9 +199,11 @@ async fn serve_listeners(
             CredentialService::server(join_service.clone()),
             require_role(node, trust, |role| *role == Role::Operator),
         ))
+        .add_service(InterceptedService::new(mesh_service, require_role(node, trust, |role| *role == Role::Operator)))
         .serve_with_incoming_shutdown(api, draining.clone().cancelled_owned());
     let join = server()
-        .add_service(JoinServer::new(join_service).max_decoding_message_size(256 * 1024))
+        .add_service(JoinServer::new(join_service).max_decoding_message_size(ANONYMOUS_MESSAGE_MAX))
+        .add_service(JoinDecisionsServer::new(decisions).max_decoding_message_size(ANONYMOUS_MESSAGE_MAX))
         .serve_with_incoming_shutdown(join, draining.clone().cancelled_owned());
     let admin = telemetry::spawn(admin.serve(listeners.admin, shutdown.clone()));
     let overdue = async {

@@ -4,7 +4,8 @@ use std::path::{Path, PathBuf};
 
 use crate::cli::{
     CertificateCommand, ClusterCommand, Command, CredentialArgs, CredentialCommand, FleetCommand, HubCommand, Install,
-    InstallCommand, OwnCluster, PeerTrustCommand, QuotaCommand, RootOptions, TokenCommand, TrustCommand, WanCommand,
+    InstallCommand, MeshCommand, OwnCluster, PeerTrustCommand, QuotaCommand, RootOptions, TokenCommand, TrustCommand,
+    WanCommand,
 };
 
 /// How a command uses a mesh.
@@ -73,6 +74,8 @@ impl<'a> Access<'a> {
             | Credential(CredentialCommand::Create(_) | CredentialCommand::Revoke { .. })
             | Quota(QuotaCommand::Set { .. } | QuotaCommand::Reset { .. }) => Self::hub().changing(true),
             Token(TokenCommand::List) | Credential(CredentialCommand::List) | Quota(QuotaCommand::List) => Self::hub(),
+            Mesh(MeshCommand::Get { .. } | MeshCommand::Diff(_)) => Self::hub(),
+            Mesh(MeshCommand::Apply(options)) => Self::hub().changing(!options.consent.dry_run),
             Audit(_) | Services | Gateways { listeners: false } => Self::hub(),
             Clusters | Exports => Self::hub().with_clusters_if(true),
             Drain(options) => of_credential(&options.credential)
@@ -195,6 +198,7 @@ fn of_hub_command(command: &HubCommand) -> Access<'_> {
         Issue(_) => Access::hub().changing(true),
         FeatureLevel { raise } => Access::hub().changing(*raise),
 
+        Decisions(options) => Access::hub().changing(options.is_change()),
         Verify(options) if options.file.is_some() => Access::on(Subject::Nothing),
         Verify(_) | Status | Joins | Backup(_) | Certificate(Certificates) => Access::hub(),
     }
@@ -237,6 +241,9 @@ mod tests {
         for (line, subject, is_change) in [
             ("token create --cluster a", Subject::Mesh, true),
             ("token list", Subject::Mesh, false),
+            ("mesh diff -f a", Subject::Mesh, false),
+            ("mesh apply -f a", Subject::Mesh, true),
+            ("mesh apply -f a --dry-run", Subject::Mesh, false),
             ("drain a", Subject::Mesh, true),
             ("drain a --dry-run", Subject::Mesh, false),
             ("drain a --data d", Subject::Agents(&directory), true),

@@ -16,6 +16,7 @@ mod kubernetes;
 pub(crate) mod live;
 mod machine;
 mod members;
+mod mesh_file;
 mod patches;
 mod peer_trust;
 mod quota;
@@ -43,6 +44,7 @@ pub(crate) use inject::Inject;
 pub(crate) use kubernetes::*;
 pub(crate) use machine::*;
 pub(crate) use members::{BackUpCluster, Handover, ScopeArgs, SetScope};
+pub(crate) use mesh_file::{ApplyMesh, MeshCommand, MeshFile};
 pub(crate) use peer_trust::{DataDirectories, PeerTrustCommand, RevocationTarget, Revoke};
 pub(crate) use quota::{QuotaCommand, QuotaLimits};
 pub(crate) use register::Register;
@@ -99,6 +101,9 @@ pub(crate) enum Command {
     /// Manage hub nodes, backups and certificates
     #[command(subcommand)]
     Hub(HubCommand),
+    /// Manage who may join, the members, and their scopes and quotas, as one file
+    #[command(subcommand)]
+    Mesh(MeshCommand),
     /// Create, list and revoke the credentials of operators
     #[command(subcommand)]
     Credential(CredentialCommand),

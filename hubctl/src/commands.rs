@@ -25,6 +25,7 @@ mod live;
 #[cfg(fleets)]
 mod machine;
 mod mesh;
+mod mesh_file;
 mod peer_trust;
 mod plain_text;
 mod preflight;
@@ -90,6 +91,7 @@ async fn dispatch(context: &Context, command: Command) -> Result<u8> {
         Command::VerifyInstall(options) => verify_install::run(context, options).await,
         Command::BugReport(options) => bug_report::run(options).await,
         Command::Hub(command) => hub::run(context, command).await,
+        Command::Mesh(command) => Box::pin(mesh_file::run(context, command)).await,
         Command::Credential(command) => credentials::run(context, command).await,
         Command::Audit(options) => audit::run(context, &options).await,
         Command::Quota(command) => quota::run(context, command).await,

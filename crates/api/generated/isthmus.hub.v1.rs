@@ -227,7 +227,7 @@ pub struct WatchRequest {
     /// The client understands `WatchResponse.more`.
     #[prost(bool, tag = "3")]
     pub paged: bool,
-    /// The last `WatchResponse.restriction_count` of that history. It shows a restored hub that its backup lacks a scope.
+    /// Only agents of 0.6.0 send it, and the hub ignores it.
     #[prost(uint64, tag = "4")]
     pub restriction_count: u64,
 }
@@ -252,7 +252,7 @@ pub struct WatchResponse {
     /// The next message continues `put` and `deleted`. Apply nothing before the last page.
     #[prost(bool, tag = "7")]
     pub more: bool,
-    /// How often a member with all rights has been restricted.
+    /// Always 0.
     #[prost(uint64, tag = "8")]
     pub restriction_count: u64,
 }
@@ -803,7 +803,7 @@ pub mod join_client {
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
-    /// Served on the join listener (TLS, no client certificate): the only call that a cluster makes without a certificate.
+    /// Served on the join listener (TLS, no client certificate): the call by which a cluster becomes a member.
     #[derive(Debug, Clone)]
     pub struct JoinClient<T> {
         inner: tonic::client::Grpc<T>,
@@ -923,7 +923,7 @@ pub mod join_server {
             request: tonic::Request<super::JoinRequest>,
         ) -> std::result::Result<tonic::Response<super::JoinResponse>, tonic::Status>;
     }
-    /// Served on the join listener (TLS, no client certificate): the only call that a cluster makes without a certificate.
+    /// Served on the join listener (TLS, no client certificate): the call by which a cluster becomes a member.
     #[derive(Debug)]
     pub struct JoinServer<T> {
         inner: Arc<T>,
@@ -3791,7 +3791,7 @@ pub struct HubRoots {
     #[prost(string, repeated, tag = "3")]
     pub former_issuers: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct SyncRootsRequest {
     #[prost(string, repeated, tag = "1")]
     pub stored_roots: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
@@ -3801,11 +3801,104 @@ pub struct SyncRootsRequest {
     /// The addresses of the hub that the agent would try after a restart.
     #[prost(string, repeated, tag = "3")]
     pub stored_addresses: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Absent from agents of 0.6.0.
+    #[prost(message, optional, tag = "4")]
+    pub summary: ::core::option::Option<SummaryReport>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct SyncRootsResponse {
     #[prost(message, optional, tag = "1")]
     pub roots: ::core::option::Option<HubRoots>,
+    /// The node does not have the summary with the reported digest, so the next report must have the content.
+    #[prost(bool, tag = "2")]
+    pub wants_summary: bool,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SummaryReport {
+    /// Tells the agents of one cluster apart; 0 for a cluster's only agent.
+    #[prost(uint64, tag = "1")]
+    pub agent: u64,
+    /// Changes with the content, and is never 0.
+    #[prost(fixed64, tag = "2")]
+    pub digest: u64,
+    /// Absent while it is unchanged.
+    #[prost(message, optional, tag = "3")]
+    pub content: ::core::option::Option<MemberSummary>,
+}
+/// What a member says about itself. Nobody verifies it. `hub_client::summary` has its limits.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct MemberSummary {
+    /// The agents, and the proxies that are connected to them.
+    #[prost(message, repeated, tag = "1")]
+    pub versions: ::prost::alloc::vec::Vec<ProcessCount>,
+    /// The members that it imports from, by whether its gateways reach them.
+    #[prost(string, repeated, tag = "2")]
+    pub reachable: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    #[prost(string, repeated, tag = "3")]
+    pub unreachable: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The members whose CA it has not accepted.
+    #[prost(string, repeated, tag = "4")]
+    pub not_accepted: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The members that it has revoked.
+    #[prost(string, repeated, tag = "5")]
+    pub revoked: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The other members of which it has rejected a fact, such as an export or a scope.
+    #[prost(string, repeated, tag = "6")]
+    pub rejected_facts_of: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// How many names were left out of these lists for lack of room.
+    #[prost(uint32, tag = "7")]
+    pub omitted_peers: u32,
+    /// The names of the first few of its own objects or files that are rejected.
+    #[prost(string, repeated, tag = "8")]
+    pub rejected_objects: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    #[prost(uint32, tag = "9")]
+    pub rejected_object_count: u32,
+    /// Unix milliseconds.
+    #[prost(uint64, tag = "10")]
+    pub ca_expires_at_ms: u64,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ProcessCount {
+    /// `agent`, `dns`, `edge`, `gateway` or `sidecar`.
+    #[prost(string, tag = "1")]
+    pub component: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub version: ::prost::alloc::string::String,
+    #[prost(uint32, tag = "3")]
+    pub processes: u32,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListSummariesRequest {}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListSummariesResponse {
+    /// Only the members with a recent summary.
+    #[prost(message, repeated, tag = "1")]
+    pub members: ::prost::alloc::vec::Vec<ListedSummary>,
+}
+/// The summaries of all agents of one member, combined.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListedSummary {
+    #[prost(string, tag = "1")]
+    pub cluster: ::prost::alloc::string::String,
+    /// The time since an agent last sent or confirmed its summary.
+    #[prost(uint64, tag = "2")]
+    pub age_ms: u64,
+    #[prost(message, optional, tag = "3")]
+    pub summary: ::core::option::Option<MemberSummary>,
+}
+/// The summary of one agent, as nodes exchange it.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct AgentSummary {
+    #[prost(string, tag = "1")]
+    pub cluster: ::prost::alloc::string::String,
+    /// Tells the member from an earlier one with the same name.
+    #[prost(uint64, tag = "2")]
+    pub joined_at_ms: u64,
+    #[prost(uint64, tag = "3")]
+    pub age_ms: u64,
+    /// With the content. The digest is 0 if a node has changed the content.
+    #[prost(message, optional, tag = "4")]
+    pub report: ::core::option::Option<SummaryReport>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RenewOperatorRequest {
@@ -3882,6 +3975,8 @@ pub struct SetRootsResponse {}
 pub struct ReportCertificatesRequest {
     #[prost(bool, tag = "1")]
     pub with_clusters: bool,
+    #[prost(bool, tag = "2")]
+    pub with_summaries: bool,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ReportCertificatesResponse {
@@ -3892,6 +3987,11 @@ pub struct ReportCertificatesResponse {
     /// The latest expiry time of any operator credential known to the node; 0 if none.
     #[prost(uint64, tag = "3")]
     pub operator_expires_at_ms: u64,
+    #[prost(message, repeated, tag = "4")]
+    pub summaries: ::prost::alloc::vec::Vec<AgentSummary>,
+    /// When any node last served a backup, in Unix seconds; 0 if the node knows of none.
+    #[prost(uint64, tag = "5")]
+    pub last_backup_seconds: u64,
 }
 /// Generated client implementations.
 pub mod hub_certificates_client {
@@ -3986,7 +4086,7 @@ pub mod hub_certificates_client {
             self.inner = self.inner.max_encoding_message_size(limit);
             self
         }
-        /// For agents: reports the roots that the cluster has stored, and returns the node's roots.
+        /// For agents: reports the cluster's summary and the roots that it has stored, and returns the node's roots.
         pub async fn sync_roots(
             &mut self,
             request: impl tonic::IntoRequest<super::SyncRootsRequest>,
@@ -4065,6 +4165,33 @@ pub mod hub_certificates_client {
                 );
             self.inner.unary(req, path, codec).await
         }
+        /// For operators: lists what each member has said about itself lately. Needs no quorum.
+        pub async fn list_summaries(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListSummariesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListSummariesResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.HubCertificates/ListSummaries",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("isthmus.hub.v1.HubCertificates", "ListSummaries"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
         /// For operators and nodes: replaces the node's roots. The key in the request authorizes the call.
         pub async fn set_roots(
             &mut self,
@@ -4136,7 +4263,7 @@ pub mod hub_certificates_server {
     /// Generated trait containing gRPC methods that should be implemented for use with HubCertificatesServer.
     #[async_trait]
     pub trait HubCertificates: std::marker::Send + std::marker::Sync + 'static {
-        /// For agents: reports the roots that the cluster has stored, and returns the node's roots.
+        /// For agents: reports the cluster's summary and the roots that it has stored, and returns the node's roots.
         async fn sync_roots(
             &self,
             request: tonic::Request<super::SyncRootsRequest>,
@@ -4158,6 +4285,14 @@ pub mod hub_certificates_server {
             request: tonic::Request<super::ListCertificatesRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ListCertificatesResponse>,
+            tonic::Status,
+        >;
+        /// For operators: lists what each member has said about itself lately. Needs no quorum.
+        async fn list_summaries(
+            &self,
+            request: tonic::Request<super::ListSummariesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListSummariesResponse>,
             tonic::Status,
         >;
         /// For operators and nodes: replaces the node's roots. The key in the request authorizes the call.
@@ -4376,6 +4511,52 @@ pub mod hub_certificates_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ListCertificatesSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/isthmus.hub.v1.HubCertificates/ListSummaries" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListSummariesSvc<T: HubCertificates>(pub Arc<T>);
+                    impl<
+                        T: HubCertificates,
+                    > tonic::server::UnaryService<super::ListSummariesRequest>
+                    for ListSummariesSvc<T> {
+                        type Response = super::ListSummariesResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListSummariesRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as HubCertificates>::list_summaries(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListSummariesSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -4833,7 +5014,7 @@ pub mod hub_credentials_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// For administrators and readers: the entries of `joins` in this node's configuration.
+        /// For administrators and readers: the join entries in effect. Below feature level 6, those of this node's file.
         pub async fn list_join_entries(
             &mut self,
             request: impl tonic::IntoRequest<super::ListJoinEntriesRequest>,
@@ -4906,7 +5087,7 @@ pub mod hub_credentials_server {
             &self,
             request: tonic::Request<super::JoinRequest>,
         ) -> std::result::Result<tonic::Response<super::JoinResponse>, tonic::Status>;
-        /// For administrators and readers: the entries of `joins` in this node's configuration.
+        /// For administrators and readers: the join entries in effect. Below feature level 6, those of this node's file.
         async fn list_join_entries(
             &self,
             request: tonic::Request<super::ListJoinEntriesRequest>,
@@ -5259,6 +5440,1586 @@ pub mod hub_credentials_server {
     /// Generated gRPC service name
     pub const SERVICE_NAME: &str = "isthmus.hub.v1.HubCredentials";
     impl<T> tonic::server::NamedService for HubCredentialsServer<T> {
+        const NAME: &'static str = SERVICE_NAME;
+    }
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FollowDecisionsRequest {
+    /// The ids of the decisions that the member keeps.
+    #[prost(bytes = "vec", repeated, tag = "1")]
+    pub kept: ::prost::alloc::vec::Vec<::prost::alloc::vec::Vec<u8>>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DecisionsUpdate {
+    #[prost(bytes = "vec", tag = "1")]
+    pub history_id: ::prost::alloc::vec::Vec<u8>,
+    #[prost(uint64, tag = "2")]
+    pub revision: u64,
+    /// Sealed decisions to keep.
+    #[prost(bytes = "vec", repeated, tag = "3")]
+    pub added: ::prost::alloc::vec::Vec<::prost::alloc::vec::Vec<u8>>,
+    /// The ids of kept decisions that this hub does not have.
+    #[prost(bytes = "vec", repeated, tag = "4")]
+    pub dropped: ::prost::alloc::vec::Vec<::prost::alloc::vec::Vec<u8>>,
+    /// The join listeners of all nodes.
+    #[prost(string, repeated, tag = "5")]
+    pub join_addresses: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The next message continues `added`. Apply nothing before the last page.
+    #[prost(bool, tag = "6")]
+    pub more: bool,
+    /// As in WatchResponse.
+    #[prost(string, repeated, tag = "7")]
+    pub hub_addresses: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReturnDecisionsRequest {
+    /// Sealed decisions. Without any, the call only reads the history.
+    #[prost(bytes = "vec", repeated, tag = "1")]
+    pub decisions: ::prost::alloc::vec::Vec<::prost::alloc::vec::Vec<u8>>,
+    /// Set in the member's last request: it keeps nothing else that the hub lacks. The value is the history that it has followed.
+    #[prost(bytes = "vec", optional, tag = "2")]
+    pub completes_history_id: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReturnDecisionsResponse {
+    #[prost(bytes = "vec", tag = "1")]
+    pub history_id: ::prost::alloc::vec::Vec<u8>,
+    /// The decisions are in effect from this revision on. 0 on the join listener.
+    #[prost(uint64, tag = "2")]
+    pub revision: u64,
+    /// How many of the decisions this hub has not sealed. The member must then not complete its hand-in.
+    #[prost(uint32, tag = "3")]
+    pub unreadable: u32,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetRecoveryRequest {}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AcceptDecisionsRequest {
+    /// The members whose waiting decisions take effect.
+    #[prost(string, repeated, tag = "1")]
+    pub members: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// In place of a member without a scope, the operator confirms that nothing later exists.
+    #[prost(bool, tag = "2")]
+    pub confirm: bool,
+    /// The members whose waiting decisions are dropped for good.
+    #[prost(string, repeated, tag = "3")]
+    pub rejected: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Recovery {
+    /// Unix milliseconds. Absent if no restore of this hub has taken decisions back.
+    #[prost(uint64, optional, tag = "1")]
+    pub restored_at_ms: ::core::option::Option<u64>,
+    /// Joins and wider scopes wait until an operator accepts them.
+    #[prost(bool, tag = "2")]
+    pub is_declined: bool,
+    /// The member without a scope, or the operator, that knows of no later decision.
+    #[prost(string, optional, tag = "3")]
+    pub confirmed_by: ::core::option::Option<::prost::alloc::string::String>,
+    #[prost(message, repeated, tag = "4")]
+    pub decisions: ::prost::alloc::vec::Vec<ReturnedDecision>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReturnedDecision {
+    /// The member or the credential.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// "removal", "revocation", "narrower scope", "wider scope" or "join".
+    #[prost(string, tag = "2")]
+    pub kind: ::prost::alloc::string::String,
+    /// It is not in effect.
+    #[prost(bool, tag = "3")]
+    pub is_waiting: bool,
+}
+/// Generated client implementations.
+pub mod hub_decisions_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+        clippy::double_must_use,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    #[derive(Debug, Clone)]
+    pub struct HubDecisionsClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl HubDecisionsClient<tonic::transport::Channel> {
+        /// Attempt to create a new client by connecting to a given endpoint.
+        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
+        where
+            D: TryInto<tonic::transport::Endpoint>,
+            D::Error: Into<StdError>,
+        {
+            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
+            Ok(Self::new(conn))
+        }
+    }
+    impl<T> HubDecisionsClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> HubDecisionsClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            HubDecisionsClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// The decisions that the calling member keeps, and then each change; agents only.
+        pub async fn follow_decisions(
+            &mut self,
+            request: impl tonic::IntoRequest<super::FollowDecisionsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<tonic::codec::Streaming<super::DecisionsUpdate>>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.HubDecisions/FollowDecisions",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("isthmus.hub.v1.HubDecisions", "FollowDecisions"),
+                );
+            self.inner.server_streaming(req, path, codec).await
+        }
+        /// Hands in decisions of an earlier history; agents only.
+        pub async fn return_decisions(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ReturnDecisionsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ReturnDecisionsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.HubDecisions/ReturnDecisions",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("isthmus.hub.v1.HubDecisions", "ReturnDecisions"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// What has come back since the last restore; operators only.
+        pub async fn get_recovery(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetRecoveryRequest>,
+        ) -> std::result::Result<tonic::Response<super::Recovery>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.HubDecisions/GetRecovery",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.HubDecisions", "GetRecovery"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Lets waiting joins and wider scopes take effect; operators only.
+        pub async fn accept_decisions(
+            &mut self,
+            request: impl tonic::IntoRequest<super::AcceptDecisionsRequest>,
+        ) -> std::result::Result<tonic::Response<super::Recovery>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.HubDecisions/AcceptDecisions",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("isthmus.hub.v1.HubDecisions", "AcceptDecisions"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+    }
+}
+/// Generated server implementations.
+pub mod hub_decisions_server {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+        clippy::double_must_use,
+    )]
+    use tonic::codegen::*;
+    /// Generated trait containing gRPC methods that should be implemented for use with HubDecisionsServer.
+    #[async_trait]
+    pub trait HubDecisions: std::marker::Send + std::marker::Sync + 'static {
+        /// Server streaming response type for the FollowDecisions method.
+        type FollowDecisionsStream: tonic::codegen::tokio_stream::Stream<
+                Item = std::result::Result<super::DecisionsUpdate, tonic::Status>,
+            >
+            + std::marker::Send
+            + 'static;
+        /// The decisions that the calling member keeps, and then each change; agents only.
+        async fn follow_decisions(
+            &self,
+            request: tonic::Request<super::FollowDecisionsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<Self::FollowDecisionsStream>,
+            tonic::Status,
+        >;
+        /// Hands in decisions of an earlier history; agents only.
+        async fn return_decisions(
+            &self,
+            request: tonic::Request<super::ReturnDecisionsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ReturnDecisionsResponse>,
+            tonic::Status,
+        >;
+        /// What has come back since the last restore; operators only.
+        async fn get_recovery(
+            &self,
+            request: tonic::Request<super::GetRecoveryRequest>,
+        ) -> std::result::Result<tonic::Response<super::Recovery>, tonic::Status>;
+        /// Lets waiting joins and wider scopes take effect; operators only.
+        async fn accept_decisions(
+            &self,
+            request: tonic::Request<super::AcceptDecisionsRequest>,
+        ) -> std::result::Result<tonic::Response<super::Recovery>, tonic::Status>;
+    }
+    #[derive(Debug)]
+    pub struct HubDecisionsServer<T> {
+        inner: Arc<T>,
+        accept_compression_encodings: EnabledCompressionEncodings,
+        send_compression_encodings: EnabledCompressionEncodings,
+        max_decoding_message_size: Option<usize>,
+        max_encoding_message_size: Option<usize>,
+    }
+    impl<T> HubDecisionsServer<T> {
+        pub fn new(inner: T) -> Self {
+            Self::from_arc(Arc::new(inner))
+        }
+        pub fn from_arc(inner: Arc<T>) -> Self {
+            Self {
+                inner,
+                accept_compression_encodings: Default::default(),
+                send_compression_encodings: Default::default(),
+                max_decoding_message_size: None,
+                max_encoding_message_size: None,
+            }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
+        where
+            F: tonic::service::Interceptor,
+        {
+            InterceptedService::new(Self::new(inner), interceptor)
+        }
+        /// Enable decompressing requests with the given encoding.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.accept_compression_encodings.enable(encoding);
+            self
+        }
+        /// Compress responses with the given encoding, if the client supports it.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.send_compression_encodings.enable(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.max_decoding_message_size = Some(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.max_encoding_message_size = Some(limit);
+            self
+        }
+    }
+    impl<T, B> tonic::codegen::Service<http::Request<B>> for HubDecisionsServer<T>
+    where
+        T: HubDecisions,
+        B: Body + std::marker::Send + 'static,
+        B::Error: Into<StdError> + std::marker::Send + 'static,
+    {
+        type Response = http::Response<tonic::body::Body>;
+        type Error = std::convert::Infallible;
+        type Future = BoxFuture<Self::Response, Self::Error>;
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
+            Poll::Ready(Ok(()))
+        }
+        fn call(&mut self, req: http::Request<B>) -> Self::Future {
+            match req.uri().path() {
+                "/isthmus.hub.v1.HubDecisions/FollowDecisions" => {
+                    #[allow(non_camel_case_types)]
+                    struct FollowDecisionsSvc<T: HubDecisions>(pub Arc<T>);
+                    impl<
+                        T: HubDecisions,
+                    > tonic::server::ServerStreamingService<
+                        super::FollowDecisionsRequest,
+                    > for FollowDecisionsSvc<T> {
+                        type Response = super::DecisionsUpdate;
+                        type ResponseStream = T::FollowDecisionsStream;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::ResponseStream>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::FollowDecisionsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as HubDecisions>::follow_decisions(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = FollowDecisionsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.server_streaming(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/isthmus.hub.v1.HubDecisions/ReturnDecisions" => {
+                    #[allow(non_camel_case_types)]
+                    struct ReturnDecisionsSvc<T: HubDecisions>(pub Arc<T>);
+                    impl<
+                        T: HubDecisions,
+                    > tonic::server::UnaryService<super::ReturnDecisionsRequest>
+                    for ReturnDecisionsSvc<T> {
+                        type Response = super::ReturnDecisionsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ReturnDecisionsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as HubDecisions>::return_decisions(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ReturnDecisionsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/isthmus.hub.v1.HubDecisions/GetRecovery" => {
+                    #[allow(non_camel_case_types)]
+                    struct GetRecoverySvc<T: HubDecisions>(pub Arc<T>);
+                    impl<
+                        T: HubDecisions,
+                    > tonic::server::UnaryService<super::GetRecoveryRequest>
+                    for GetRecoverySvc<T> {
+                        type Response = super::Recovery;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::GetRecoveryRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as HubDecisions>::get_recovery(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = GetRecoverySvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/isthmus.hub.v1.HubDecisions/AcceptDecisions" => {
+                    #[allow(non_camel_case_types)]
+                    struct AcceptDecisionsSvc<T: HubDecisions>(pub Arc<T>);
+                    impl<
+                        T: HubDecisions,
+                    > tonic::server::UnaryService<super::AcceptDecisionsRequest>
+                    for AcceptDecisionsSvc<T> {
+                        type Response = super::Recovery;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::AcceptDecisionsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as HubDecisions>::accept_decisions(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = AcceptDecisionsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
+            }
+        }
+    }
+    impl<T> Clone for HubDecisionsServer<T> {
+        fn clone(&self) -> Self {
+            let inner = self.inner.clone();
+            Self {
+                inner,
+                accept_compression_encodings: self.accept_compression_encodings,
+                send_compression_encodings: self.send_compression_encodings,
+                max_decoding_message_size: self.max_decoding_message_size,
+                max_encoding_message_size: self.max_encoding_message_size,
+            }
+        }
+    }
+    /// Generated gRPC service name
+    pub const SERVICE_NAME: &str = "isthmus.hub.v1.HubDecisions";
+    impl<T> tonic::server::NamedService for HubDecisionsServer<T> {
+        const NAME: &'static str = SERVICE_NAME;
+    }
+}
+/// Generated client implementations.
+pub mod join_decisions_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+        clippy::double_must_use,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// Served on the join listener, for a member that the backup lacks. The seal is the only proof that it needs.
+    #[derive(Debug, Clone)]
+    pub struct JoinDecisionsClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl JoinDecisionsClient<tonic::transport::Channel> {
+        /// Attempt to create a new client by connecting to a given endpoint.
+        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
+        where
+            D: TryInto<tonic::transport::Endpoint>,
+            D::Error: Into<StdError>,
+        {
+            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
+            Ok(Self::new(conn))
+        }
+    }
+    impl<T> JoinDecisionsClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> JoinDecisionsClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            JoinDecisionsClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        pub async fn return_decisions(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ReturnDecisionsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ReturnDecisionsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.JoinDecisions/ReturnDecisions",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("isthmus.hub.v1.JoinDecisions", "ReturnDecisions"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+    }
+}
+/// Generated server implementations.
+pub mod join_decisions_server {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+        clippy::double_must_use,
+    )]
+    use tonic::codegen::*;
+    /// Generated trait containing gRPC methods that should be implemented for use with JoinDecisionsServer.
+    #[async_trait]
+    pub trait JoinDecisions: std::marker::Send + std::marker::Sync + 'static {
+        async fn return_decisions(
+            &self,
+            request: tonic::Request<super::ReturnDecisionsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ReturnDecisionsResponse>,
+            tonic::Status,
+        >;
+    }
+    /// Served on the join listener, for a member that the backup lacks. The seal is the only proof that it needs.
+    #[derive(Debug)]
+    pub struct JoinDecisionsServer<T> {
+        inner: Arc<T>,
+        accept_compression_encodings: EnabledCompressionEncodings,
+        send_compression_encodings: EnabledCompressionEncodings,
+        max_decoding_message_size: Option<usize>,
+        max_encoding_message_size: Option<usize>,
+    }
+    impl<T> JoinDecisionsServer<T> {
+        pub fn new(inner: T) -> Self {
+            Self::from_arc(Arc::new(inner))
+        }
+        pub fn from_arc(inner: Arc<T>) -> Self {
+            Self {
+                inner,
+                accept_compression_encodings: Default::default(),
+                send_compression_encodings: Default::default(),
+                max_decoding_message_size: None,
+                max_encoding_message_size: None,
+            }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
+        where
+            F: tonic::service::Interceptor,
+        {
+            InterceptedService::new(Self::new(inner), interceptor)
+        }
+        /// Enable decompressing requests with the given encoding.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.accept_compression_encodings.enable(encoding);
+            self
+        }
+        /// Compress responses with the given encoding, if the client supports it.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.send_compression_encodings.enable(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.max_decoding_message_size = Some(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.max_encoding_message_size = Some(limit);
+            self
+        }
+    }
+    impl<T, B> tonic::codegen::Service<http::Request<B>> for JoinDecisionsServer<T>
+    where
+        T: JoinDecisions,
+        B: Body + std::marker::Send + 'static,
+        B::Error: Into<StdError> + std::marker::Send + 'static,
+    {
+        type Response = http::Response<tonic::body::Body>;
+        type Error = std::convert::Infallible;
+        type Future = BoxFuture<Self::Response, Self::Error>;
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
+            Poll::Ready(Ok(()))
+        }
+        fn call(&mut self, req: http::Request<B>) -> Self::Future {
+            match req.uri().path() {
+                "/isthmus.hub.v1.JoinDecisions/ReturnDecisions" => {
+                    #[allow(non_camel_case_types)]
+                    struct ReturnDecisionsSvc<T: JoinDecisions>(pub Arc<T>);
+                    impl<
+                        T: JoinDecisions,
+                    > tonic::server::UnaryService<super::ReturnDecisionsRequest>
+                    for ReturnDecisionsSvc<T> {
+                        type Response = super::ReturnDecisionsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ReturnDecisionsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as JoinDecisions>::return_decisions(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ReturnDecisionsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
+            }
+        }
+    }
+    impl<T> Clone for JoinDecisionsServer<T> {
+        fn clone(&self) -> Self {
+            let inner = self.inner.clone();
+            Self {
+                inner,
+                accept_compression_encodings: self.accept_compression_encodings,
+                send_compression_encodings: self.send_compression_encodings,
+                max_decoding_message_size: self.max_decoding_message_size,
+                max_encoding_message_size: self.max_encoding_message_size,
+            }
+        }
+    }
+    /// Generated gRPC service name
+    pub const SERVICE_NAME: &str = "isthmus.hub.v1.JoinDecisions";
+    impl<T> tonic::server::NamedService for JoinDecisionsServer<T> {
+        const NAME: &'static str = SERVICE_NAME;
+    }
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetMeshRequest {
+    /// Also list the members that a site credential has admitted.
+    #[prost(bool, tag = "1")]
+    pub sites: bool,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetMeshResponse {
+    #[prost(string, tag = "1")]
+    pub document: ::prost::alloc::string::String,
+    #[prost(uint64, tag = "2")]
+    pub omitted_sites: u64,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PlanMeshRequest {
+    #[prost(string, tag = "1")]
+    pub document: ::prost::alloc::string::String,
+    /// Remove the members and join entries that the document omits, except sites.
+    #[prost(bool, tag = "2")]
+    pub prune: bool,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct MeshPlan {
+    /// Names the part of the state that the document describes.
+    #[prost(string, tag = "1")]
+    pub version: ::prost::alloc::string::String,
+    /// Empty if the document and the state are equal.
+    #[prost(message, repeated, tag = "2")]
+    pub differences: ::prost::alloc::vec::Vec<MeshDifference>,
+    #[prost(string, repeated, tag = "3")]
+    pub warnings: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MeshDifference {
+    #[prost(enumeration = "mesh_difference::Effect", tag = "1")]
+    pub effect: i32,
+    #[prost(string, tag = "2")]
+    pub cluster: ::prost::alloc::string::String,
+    /// "join entry", "member", "scope" or "quota".
+    #[prost(string, tag = "3")]
+    pub subject: ::prost::alloc::string::String,
+    #[prost(string, tag = "4")]
+    pub detail: ::prost::alloc::string::String,
+    /// What it removes or exposes, beginning with a verb; empty if nothing.
+    #[prost(string, tag = "5")]
+    pub risk: ::prost::alloc::string::String,
+}
+/// Nested message and enum types in `MeshDifference`.
+pub mod mesh_difference {
+    #[derive(
+        Clone,
+        Copy,
+        Debug,
+        PartialEq,
+        Eq,
+        Hash,
+        PartialOrd,
+        Ord,
+        ::prost::Enumeration
+    )]
+    #[repr(i32)]
+    pub enum Effect {
+        Unspecified = 0,
+        Add = 1,
+        Change = 2,
+        Remove = 3,
+        /// The document omits it, and it stays without `prune`.
+        Keep = 4,
+    }
+    impl Effect {
+        /// String value of the enum field names used in the ProtoBuf definition.
+        ///
+        /// The values are not transformed in any way and thus are considered stable
+        /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+        pub fn as_str_name(&self) -> &'static str {
+            match self {
+                Self::Unspecified => "EFFECT_UNSPECIFIED",
+                Self::Add => "EFFECT_ADD",
+                Self::Change => "EFFECT_CHANGE",
+                Self::Remove => "EFFECT_REMOVE",
+                Self::Keep => "EFFECT_KEEP",
+            }
+        }
+        /// Creates an enum from field names used in the ProtoBuf definition.
+        pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+            match value {
+                "EFFECT_UNSPECIFIED" => Some(Self::Unspecified),
+                "EFFECT_ADD" => Some(Self::Add),
+                "EFFECT_CHANGE" => Some(Self::Change),
+                "EFFECT_REMOVE" => Some(Self::Remove),
+                "EFFECT_KEEP" => Some(Self::Keep),
+                _ => None,
+            }
+        }
+    }
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ApplyMeshRequest {
+    #[prost(string, tag = "1")]
+    pub document: ::prost::alloc::string::String,
+    #[prost(bool, tag = "2")]
+    pub prune: bool,
+    /// The version of the plan that the caller has seen.
+    #[prost(string, tag = "3")]
+    pub version: ::prost::alloc::string::String,
+    /// Prune even if services would disappear from the mesh.
+    #[prost(bool, tag = "4")]
+    pub force: bool,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ApplyMeshResponse {
+    #[prost(uint64, tag = "1")]
+    pub revision: u64,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetUnusedJoinsRequest {}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct UnusedJoins {
+    #[prost(uint64, tag = "1")]
+    pub node_id: u64,
+    /// The entries of `joins` in the node's file; 0 while the file is in effect.
+    #[prost(uint64, tag = "2")]
+    pub entries: u64,
+    /// The clusters whose entry in the file is not the entry in effect.
+    #[prost(string, repeated, tag = "3")]
+    pub differing: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// Generated client implementations.
+pub mod hub_mesh_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+        clippy::double_must_use,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// The mesh file: who may join, the members, their scopes and their quotas. Served on the API listener.
+    /// A document is the file of docs/tasks/mesh-file.md as JSON. Calls with a document need feature level 6.
+    #[derive(Debug, Clone)]
+    pub struct HubMeshClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl HubMeshClient<tonic::transport::Channel> {
+        /// Attempt to create a new client by connecting to a given endpoint.
+        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
+        where
+            D: TryInto<tonic::transport::Endpoint>,
+            D::Error: Into<StdError>,
+        {
+            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
+            Ok(Self::new(conn))
+        }
+    }
+    impl<T> HubMeshClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> HubMeshClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            HubMeshClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// For administrators and readers.
+        pub async fn get_mesh(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetMeshRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetMeshResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.HubMesh/GetMesh",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.HubMesh", "GetMesh"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For administrators and readers: what ApplyMesh would change.
+        pub async fn plan_mesh(
+            &mut self,
+            request: impl tonic::IntoRequest<super::PlanMeshRequest>,
+        ) -> std::result::Result<tonic::Response<super::MeshPlan>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.HubMesh/PlanMesh",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.HubMesh", "PlanMesh"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For administrators. It changes all or nothing, and a retry changes nothing more.
+        pub async fn apply_mesh(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ApplyMeshRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ApplyMeshResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.HubMesh/ApplyMesh",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.HubMesh", "ApplyMesh"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For administrators and readers: what the answering node's configuration file lists in vain.
+        pub async fn get_unused_joins(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetUnusedJoinsRequest>,
+        ) -> std::result::Result<tonic::Response<super::UnusedJoins>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.HubMesh/GetUnusedJoins",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.HubMesh", "GetUnusedJoins"));
+            self.inner.unary(req, path, codec).await
+        }
+    }
+}
+/// Generated server implementations.
+pub mod hub_mesh_server {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+        clippy::double_must_use,
+    )]
+    use tonic::codegen::*;
+    /// Generated trait containing gRPC methods that should be implemented for use with HubMeshServer.
+    #[async_trait]
+    pub trait HubMesh: std::marker::Send + std::marker::Sync + 'static {
+        /// For administrators and readers.
+        async fn get_mesh(
+            &self,
+            request: tonic::Request<super::GetMeshRequest>,
+        ) -> std::result::Result<tonic::Response<super::GetMeshResponse>, tonic::Status>;
+        /// For administrators and readers: what ApplyMesh would change.
+        async fn plan_mesh(
+            &self,
+            request: tonic::Request<super::PlanMeshRequest>,
+        ) -> std::result::Result<tonic::Response<super::MeshPlan>, tonic::Status>;
+        /// For administrators. It changes all or nothing, and a retry changes nothing more.
+        async fn apply_mesh(
+            &self,
+            request: tonic::Request<super::ApplyMeshRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ApplyMeshResponse>,
+            tonic::Status,
+        >;
+        /// For administrators and readers: what the answering node's configuration file lists in vain.
+        async fn get_unused_joins(
+            &self,
+            request: tonic::Request<super::GetUnusedJoinsRequest>,
+        ) -> std::result::Result<tonic::Response<super::UnusedJoins>, tonic::Status>;
+    }
+    /// The mesh file: who may join, the members, their scopes and their quotas. Served on the API listener.
+    /// A document is the file of docs/tasks/mesh-file.md as JSON. Calls with a document need feature level 6.
+    #[derive(Debug)]
+    pub struct HubMeshServer<T> {
+        inner: Arc<T>,
+        accept_compression_encodings: EnabledCompressionEncodings,
+        send_compression_encodings: EnabledCompressionEncodings,
+        max_decoding_message_size: Option<usize>,
+        max_encoding_message_size: Option<usize>,
+    }
+    impl<T> HubMeshServer<T> {
+        pub fn new(inner: T) -> Self {
+            Self::from_arc(Arc::new(inner))
+        }
+        pub fn from_arc(inner: Arc<T>) -> Self {
+            Self {
+                inner,
+                accept_compression_encodings: Default::default(),
+                send_compression_encodings: Default::default(),
+                max_decoding_message_size: None,
+                max_encoding_message_size: None,
+            }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
+        where
+            F: tonic::service::Interceptor,
+        {
+            InterceptedService::new(Self::new(inner), interceptor)
+        }
+        /// Enable decompressing requests with the given encoding.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.accept_compression_encodings.enable(encoding);
+            self
+        }
+        /// Compress responses with the given encoding, if the client supports it.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.send_compression_encodings.enable(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.max_decoding_message_size = Some(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.max_encoding_message_size = Some(limit);
+            self
+        }
+    }
+    impl<T, B> tonic::codegen::Service<http::Request<B>> for HubMeshServer<T>
+    where
+        T: HubMesh,
+        B: Body + std::marker::Send + 'static,
+        B::Error: Into<StdError> + std::marker::Send + 'static,
+    {
+        type Response = http::Response<tonic::body::Body>;
+        type Error = std::convert::Infallible;
+        type Future = BoxFuture<Self::Response, Self::Error>;
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
+            Poll::Ready(Ok(()))
+        }
+        fn call(&mut self, req: http::Request<B>) -> Self::Future {
+            match req.uri().path() {
+                "/isthmus.hub.v1.HubMesh/GetMesh" => {
+                    #[allow(non_camel_case_types)]
+                    struct GetMeshSvc<T: HubMesh>(pub Arc<T>);
+                    impl<T: HubMesh> tonic::server::UnaryService<super::GetMeshRequest>
+                    for GetMeshSvc<T> {
+                        type Response = super::GetMeshResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::GetMeshRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as HubMesh>::get_mesh(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = GetMeshSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/isthmus.hub.v1.HubMesh/PlanMesh" => {
+                    #[allow(non_camel_case_types)]
+                    struct PlanMeshSvc<T: HubMesh>(pub Arc<T>);
+                    impl<T: HubMesh> tonic::server::UnaryService<super::PlanMeshRequest>
+                    for PlanMeshSvc<T> {
+                        type Response = super::MeshPlan;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::PlanMeshRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as HubMesh>::plan_mesh(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = PlanMeshSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/isthmus.hub.v1.HubMesh/ApplyMesh" => {
+                    #[allow(non_camel_case_types)]
+                    struct ApplyMeshSvc<T: HubMesh>(pub Arc<T>);
+                    impl<T: HubMesh> tonic::server::UnaryService<super::ApplyMeshRequest>
+                    for ApplyMeshSvc<T> {
+                        type Response = super::ApplyMeshResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ApplyMeshRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as HubMesh>::apply_mesh(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ApplyMeshSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/isthmus.hub.v1.HubMesh/GetUnusedJoins" => {
+                    #[allow(non_camel_case_types)]
+                    struct GetUnusedJoinsSvc<T: HubMesh>(pub Arc<T>);
+                    impl<
+                        T: HubMesh,
+                    > tonic::server::UnaryService<super::GetUnusedJoinsRequest>
+                    for GetUnusedJoinsSvc<T> {
+                        type Response = super::UnusedJoins;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::GetUnusedJoinsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as HubMesh>::get_unused_joins(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = GetUnusedJoinsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
+            }
+        }
+    }
+    impl<T> Clone for HubMeshServer<T> {
+        fn clone(&self) -> Self {
+            let inner = self.inner.clone();
+            Self {
+                inner,
+                accept_compression_encodings: self.accept_compression_encodings,
+                send_compression_encodings: self.send_compression_encodings,
+                max_decoding_message_size: self.max_decoding_message_size,
+                max_encoding_message_size: self.max_encoding_message_size,
+            }
+        }
+    }
+    /// Generated gRPC service name
+    pub const SERVICE_NAME: &str = "isthmus.hub.v1.HubMesh";
+    impl<T> tonic::server::NamedService for HubMeshServer<T> {
         const NAME: &'static str = SERVICE_NAME;
     }
 }

@@ -18,6 +18,7 @@ mod certificates;
 mod client;
 mod connection;
 mod credentials;
+mod decisions;
 mod error;
 mod init;
 mod instance;
@@ -26,6 +27,7 @@ mod last_scope;
 mod lifetime;
 mod member;
 mod member_file;
+mod mesh_file;
 mod nodes;
 mod operator;
 mod pages;
@@ -36,8 +38,10 @@ mod succession;
 mod watch;
 
 pub mod ca_rotation;
+pub mod summary;
 
 pub use client::HubClient;
+pub use decisions::{DECISION_ID_BYTES, DecisionStream, return_as_stranger};
 pub use error::HubError;
 pub use init::{
     Advertised, InitError, InitRequest, Member, check_members, distinct, init, is_host_port, issue_node, issue_node_tls,

@@ -56,6 +56,7 @@ pub struct File {
     #[schemars(range(min = 1, max = FEATURE_LEVEL_MAX))]
     pub initial_feature_level: Option<u32>,
     /// Clusters that may join without a secret, by proving their service account. Use the same list on every node.
+    /// At feature level 6 the hub imports the list once, and only `hubctl mesh apply` changes it afterwards.
     #[serde(default)]
     pub joins: Vec<JoinEntry>,
 }

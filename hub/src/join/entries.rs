@@ -1,212 +1,200 @@
-//! The entries of `joins`, with the keys of their issuers (ADR 51).
+//! The join entries in effect, with the keys of their issuers (ADR 51).
 //!
-//! Keys are fetched on a timer, and only from the configured issuers. No request causes a fetch or waits for one, because
-//! anybody can send requests.
+//! There is one list at a time: the state's if it has one, and otherwise the list in this node's file.
 
+mod issuer;
 mod schedule;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
 use api::hub as pb;
-use https_document::ErrorResponse;
-use hub_state::{NameState, State};
-use identity::{bundle_endpoint, files};
-use jwt::KeySet;
+use hub_state::{Action, FeatureLevel, JoinEntry, JoinImport, NameState, State, Tagged};
 use mesh::CollectTree as _;
 use mesh::model::ClusterName;
-use settings::joins::{IssuerKeys, ListedCluster};
-use tokio::sync::watch;
+use parking_lot::Mutex;
+use settings::joins::ListedCluster;
 use tokio::task::JoinSet;
-use tokio_rustls::rustls::ClientConfig;
+use tonic::Status;
 
+use crate::consensus::HUB_ACTOR;
+use crate::join_entry::stored_entry;
 use crate::node::Node;
-use schedule::{INTERVAL_MIN, Outcome, Schedule};
+use issuer::{Issuer, SystemTls};
 
-const DOCUMENT_MAX: usize = 256 * 1024;
+/// The delay before a failed import is proposed again.
+const IMPORT_RETRY: Duration = Duration::from_secs(1);
 
 /// The clusters that this node admits without a secret.
-pub(crate) struct JoinEntries(BTreeMap<ClusterName, Arc<Entry>>);
+pub(crate) struct JoinEntries {
+    /// The entries of this node's configuration file.
+    of_file: Vec<JoinEntry>,
+    /// The list that was in effect when the state was last read.
+    latest: Mutex<Option<Arc<List>>>,
+}
+
+/// One version of the list.
+struct List {
+    /// Its [`State::join_list_revision`]; `None` for the list of the file.
+    revision: Option<u64>,
+    entries: BTreeMap<ClusterName, Listed>,
+}
 
 /// One cluster that may join.
-pub(super) struct Entry {
-    pub(super) listed: ListedCluster,
-    keys: watch::Sender<Keys>,
-}
-
-/// What is known about an issuer's keys.
-#[derive(Default)]
-struct Keys {
-    /// The last valid key set. A failed fetch does not remove it.
-    set: Option<Arc<KeySet>>,
-    /// Why the last attempt to get the keys failed, or why the issuer's tokens will not match the entry.
-    error: Option<String>,
-}
-
-/// The keys that an issuer publishes.
-struct Published {
-    set: KeySet,
-    fresh_for: Duration,
-    /// The issuer's own spelling of its name.
-    issuer: String,
+#[derive(Clone)]
+pub(super) struct Listed {
+    pub(super) entry: JoinEntry,
+    pub(super) issuer: Arc<Issuer>,
 }
 
 impl JoinEntries {
-    pub(crate) fn new(listed: &[ListedCluster]) -> Self {
-        let entry = |listed: &ListedCluster| {
-            let entry = Entry { listed: listed.clone(), keys: watch::Sender::default() };
-            if let IssuerKeys::Inline(document) = &listed.keys {
-                match public_keys(document) {
-                    Ok(set) => entry.update(Some(set), None),
-                    Err(error) => entry.update(None, Some(format!("{error:#}"))),
-                }
-            }
-            (listed.cluster.clone(), Arc::new(entry))
+    pub(crate) fn new(of_file: &[ListedCluster]) -> Self {
+        Self { of_file: of_file.iter().map(stored_entry).collect(), latest: Mutex::default() }
+    }
+
+    pub(super) fn get(&self, state: &State, cluster: &ClusterName) -> Option<Listed> {
+        self.in_effect(state).entries.get(cluster).cloned()
+    }
+
+    /// The list for this state. An entry keeps its fetched keys as long as it names the same issuer.
+    fn in_effect(&self, state: &State) -> Arc<List> {
+        let revision = state.join_list_revision();
+        let mut latest = self.latest.lock();
+        if let Some(list) = latest.as_ref().filter(|list| list.revision == revision) {
+            return Arc::clone(list);
+        }
+
+        let listed = |entry: &JoinEntry| {
+            let known = latest.as_ref().and_then(|list| list.entries.get(&entry.cluster));
+            let issuer = match known.filter(|known| known.issuer.is_of(entry)) {
+                Some(known) => Arc::clone(&known.issuer),
+                None => Arc::new(Issuer::of(entry)),
+            };
+            (entry.cluster.clone(), Listed { entry: entry.clone(), issuer })
+        };
+        let entries = match revision {
+            Some(_) => state.join_entries().map(listed).collect_tree(),
+            None => self.of_file.iter().map(listed).collect_tree(),
         };
 
-        Self(listed.iter().map(entry).collect_tree())
+        Arc::clone(latest.insert(Arc::new(List { revision, entries })))
     }
 
-    pub(super) fn get(&self, cluster: &ClusterName) -> Option<&Entry> {
-        self.0.get(cluster).map(Arc::as_ref)
+    /// Moves the file's entries into the state when that is due, and keeps the issuers' keys current. Runs until the
+    /// future is dropped.
+    pub(crate) async fn run(self: Arc<Self>, node: Node) {
+        tokio::join!(self.hand_over_file(&node), self.refresh_keys(&node));
     }
 
-    /// Keeps the issuers' keys current until the future is dropped. Each issuer has its own task, so that a stalled
-    /// issuer delays no other.
-    pub(crate) async fn refresh_keys(self: Arc<Self>, node: Node) {
-        let mut system_tls = None;
-        let mut tasks = JoinSet::new();
+    /// Each issuer has its own task, so that a stalled issuer delays no other.
+    async fn refresh_keys(&self, node: &Node) {
+        let system_tls = Arc::new(SystemTls::new());
+        // Dropping a set ends its task.
+        let mut tasks: BTreeMap<ClusterName, (Arc<Issuer>, JoinSet<()>)> = BTreeMap::new();
+        let mut position = node.replica().position();
 
-        for entry in self.0.values() {
-            let tls = match &entry.listed.keys {
-                IssuerKeys::Inline(_) => continue,
-                IssuerKeys::Published { ca: Some(pem) } => {
-                    tls_for(pem).map_err(|error| format!("issuer_ca: {error:#}"))
+        loop {
+            let list = node.replica().read(|state| self.in_effect(state));
+
+            tasks.retain(|cluster, (issuer, _)| {
+                list.entries.get(cluster).is_some_and(|listed| Arc::ptr_eq(&listed.issuer, issuer))
+            });
+            for (cluster, Listed { issuer, .. }) in &list.entries {
+                tasks.entry(cluster.clone()).or_insert_with(|| {
+                    let mut task = JoinSet::new();
+                    task.spawn(Arc::clone(issuer).refresh_keys(node.clone(), Arc::clone(&system_tls)));
+                    (Arc::clone(issuer), task)
+                });
+            }
+
+            while Arc::ptr_eq(&list, &node.replica().read(|state| self.in_effect(state))) {
+                if position.changed().await.is_err() {
+                    return;
                 }
-                IssuerKeys::Published { ca: None } => match system_tls.clone() {
-                    Some(tls) => tls,
-                    None => system_tls.insert(tls_of_system().await.map_err(|error| format!("{error:#}"))).clone(),
-                },
-            };
+            }
+        }
+    }
 
-            match tls {
-                Ok(tls) => drop(tasks.spawn(Arc::clone(entry).refresh_keys(node.clone(), tls))),
-                Err(why) => entry.update(None, Some(why)),
+    /// Waits until the state has a list, and then logs that the file's entries have no effect.
+    async fn hand_over_file(&self, node: &Node) {
+        if self.of_file.is_empty() {
+            return;
+        }
+
+        let mut position = node.replica().position();
+        while node.feature_level() < FeatureLevel::TAGGED {
+            if position.changed().await.is_err() {
+                return;
             }
         }
 
-        tasks.join_all().await;
+        // The barrier keeps a node that is still catching up from proposing, and from reporting old differences.
+        let import = || async {
+            node.barrier().await?;
+            self.import_if_due(node).await
+        };
+        while let Err(status) = import().await {
+            tracing::debug!(reason = status.message(), "the join entries are not imported yet");
+            tokio::time::sleep(IMPORT_RETRY).await;
+        }
+
+        let differing = node.replica().read(|state| self.unused(state)).differing;
+        tracing::warn!(
+            ?differing,
+            "the hub's state has the join entries, so `joins` in this node's file has no effect; hint: edit them with \
+             `hubctl mesh apply`, and remove `joins` from the file"
+        );
+    }
+
+    /// Makes the file's entries the state's list, if the state can have one and has none. A file without entries is
+    /// never imported, so that it cannot displace the file of another node.
+    pub(crate) async fn import_if_due(&self, node: &Node) -> Result<(), Status> {
+        let lacks_list =
+            |state: &State| state.feature_level() >= FeatureLevel::TAGGED && state.join_list_revision().is_none();
+        if self.of_file.is_empty() || !node.replica().read(lacks_list) {
+            return Ok(());
+        }
+
+        let import = JoinImport { node: node.id(), entries: self.of_file.clone() };
+        node.propose(HUB_ACTOR.to_owned(), Action::ImportJoinEntries(Tagged(import))).await?;
+        node.barrier().await
+    }
+
+    /// The entries of this node's file, once they have no effect.
+    pub(crate) fn unused(&self, state: &State) -> pb::UnusedJoins {
+        if state.join_list_revision().is_none() {
+            return pb::UnusedJoins::default();
+        }
+
+        let differing = self.of_file.iter().filter(|entry| state.join_entry(&entry.cluster) != Some(entry));
+        pb::UnusedJoins {
+            entries: self.of_file.len() as u64,
+            differing: differing.map(|entry| entry.cluster.to_string()).collect(),
+            ..pb::UnusedJoins::default()
+        }
     }
 
     /// Describes the entries for `hubctl hub joins`.
     pub(crate) fn describe(&self, state: &State) -> Vec<pb::JoinEntry> {
-        let describe = |entry: &Arc<Entry>| pb::JoinEntry {
-            cluster: entry.listed.cluster.to_string(),
-            issuer: entry.listed.issuer.clone(),
-            state: match state.name_state(&entry.listed.cluster) {
-                NameState::Free => "waiting",
-                NameState::Member => "member",
-                NameState::Removed => "removed",
+        let list = self.in_effect(state);
+
+        let describe = |Listed { entry, issuer }: &Listed| {
+            let scope = if list.revision.is_some() { state.scope_in_file(&entry.cluster) } else { entry.scope.clone() };
+            pb::JoinEntry {
+                cluster: entry.cluster.to_string(),
+                issuer: entry.issuer.clone(),
+                state: match state.name_state(&entry.cluster) {
+                    NameState::Free => "waiting",
+                    NameState::Member => "member",
+                    NameState::Removed => "removed",
+                }
+                .to_owned(),
+                scope: scope.as_ref().map(Into::into),
+                keys_error: issuer.error().unwrap_or_default(),
             }
-            .to_owned(),
-            scope: entry.listed.scope.as_ref().map(Into::into),
-            keys_error: entry.keys.borrow().error.clone().unwrap_or_default(),
         };
 
-        self.0.values().map(describe).collect()
+        list.entries.values().map(describe).collect()
     }
-}
-
-impl Entry {
-    /// The issuer's keys, if this node has ever had any.
-    pub(super) fn keys(&self) -> Option<Arc<KeySet>> {
-        self.keys.borrow().set.clone()
-    }
-
-    async fn refresh_keys(self: Arc<Self>, node: Node, tls: Arc<ClientConfig>) {
-        let mut schedule = Schedule::new();
-        loop {
-            let is_wanted = match node.replica().read(|state| state.name_state(&self.listed.cluster)) {
-                NameState::Free => true,
-                // The member may have missed the answer to its join, and needs the keys to be known when it retries.
-                NameState::Member => self.keys().is_none(),
-                NameState::Removed => false,
-            };
-
-            let pause = if is_wanted {
-                let outcome = self.record(Box::pin(fetch(&self.listed.issuer, &tls)).await);
-                schedule.pause_after(outcome, &mut rand::rng())
-            } else {
-                INTERVAL_MIN
-            };
-            tokio::time::sleep(pause).await;
-        }
-    }
-
-    fn record(&self, fetched: Result<Published>) -> Outcome {
-        match fetched {
-            Ok(Published { set, fresh_for, issuer }) => {
-                self.update(Some(set), misspelling(&self.listed.issuer, &issuer));
-                Outcome::Fetched { fresh_for }
-            }
-            Err(error) => match error.downcast_ref::<ErrorResponse>().filter(|it| it.is_throttling()) {
-                Some(response) => {
-                    self.update(None, Some(format!("{error:#}; hint: wait, because the hub now asks less often")));
-                    Outcome::Throttled { retry_after: response.retry_after }
-                }
-                None => {
-                    self.update(None, Some(format!("{error:#}")));
-                    Outcome::Failed
-                }
-            },
-        }
-    }
-
-    /// Replaces the error, and the keys if there are new ones.
-    fn update(&self, set: Option<KeySet>, error: Option<String>) {
-        self.keys.send_modify(|keys| {
-            if let Some(error) = error.as_ref().filter(|_| keys.error != error) {
-                tracing::warn!(cluster = %self.listed.cluster, error, "a listed cluster may be unable to join");
-            }
-            *keys = Keys { set: set.map(Arc::new).or(keys.set.take()), error };
-        });
-    }
-}
-
-async fn fetch(issuer: &str, tls: &Arc<ClientConfig>) -> Result<Published> {
-    let get = async |url: String| https_document::get(&url, Arc::clone(tls), DOCUMENT_MAX).await.context(url);
-
-    let configuration = get(jwt::discovery_url(issuer)).await?;
-    let discovered = jwt::discover(configuration.text.as_bytes(), issuer).map_err(anyhow::Error::msg)?;
-
-    let keys = get(discovered.keys_url).await?;
-    Ok(Published { set: public_keys(&keys.text)?, fresh_for: keys.fresh_for, issuer: discovered.issuer })
-}
-
-/// The error for an entry whose issuer differs from the `own` spelling in a trailing slash, which AKS's issuers have.
-/// The keys are used anyway, because a configuration that was written by hand may differ from the tokens too.
-fn misspelling(listed: &str, own: &str) -> Option<String> {
-    (listed != own).then(|| {
-        format!(
-            "`issuer` is {listed:?}, but the issuer calls itself {own:?}, and a token must match exactly; hint: set \
-             `issuer` to {own:?}"
-        )
-    })
-}
-
-fn public_keys(document: &str) -> Result<KeySet> {
-    let keys = KeySet::parse(document.as_bytes()).map_err(anyhow::Error::msg)?;
-    ensure!(!keys.has_secret(), "the key set has a shared secret, with which anybody could sign");
-    Ok(keys)
-}
-
-fn tls_for(roots_pem: &str) -> Result<Arc<ClientConfig>> {
-    Ok(bundle_endpoint::web_client(files::certs_from_pem(roots_pem)?)?)
-}
-
-async fn tls_of_system() -> Result<Arc<ClientConfig>> {
-    let roots = tokio::task::spawn_blocking(rustls_native_certs::load_native_certs).await?.certs;
-    Ok(bundle_endpoint::web_client(roots)?)
 }

@@ -5,10 +5,13 @@ use serde::{Deserialize, Serialize};
 
 use crate::authorize::Role;
 use crate::credential::IssuedCredential;
+use crate::decision::{Acceptance, HandIn};
 use crate::drain::DrainOptions;
 use crate::feature_level::{FeatureLevel, HistoryId};
 use crate::instances::{Checkpoint, Claim, HolderSign};
+use crate::join_entry::JoinImport;
 use crate::key::Key;
+use crate::mesh_file::MeshUpdate;
 use crate::quota::QuotaOverrides;
 use crate::record::NodeChange;
 use crate::refusal::Refusal;
@@ -219,9 +222,9 @@ pub enum Action {
         /// Unused.
         retired: Retired<(u64, u64)>,
     },
-    /// A member knows of more restrictions than the backup from which the hub was restored.
+    /// A member knows of more restrictions than the backup from which the hub was restored. Only a node of 0.6.0 proposes it.
     DoubtScopes {
-        /// Its [`crate::State::restriction_count`] from before the restore.
+        /// Its count of restrictions from before the restore.
         count: u64,
     },
     /// A member needs a range for the global addresses of its pods.
@@ -255,6 +258,14 @@ pub enum Action {
     IssueCredential(Tagged<CredentialRequest>),
     /// Starts a drain. Succeeds the two variants that start one.
     StartDrain(Tagged<DrainRequest>),
+    /// A restored hub takes back decisions that were made after its backup.
+    ReturnDecisions(Tagged<HandIn>),
+    /// An operator lets returned joins and wider scopes take effect.
+    AcceptDecisions(Tagged<Acceptance>),
+    /// Makes the join entries of a node's file the state's list, unless the state has one.
+    ImportJoinEntries(Tagged<JoinImport>),
+    /// Applies a mesh file; all or nothing.
+    UpdateMesh(Tagged<MeshUpdate>),
 }
 
 impl Action {
@@ -298,6 +309,8 @@ impl Action {
                 FeatureLevel::RECOVERY
             }
             Self::IssueToken(_) | Self::IssueCredential(_) | Self::StartDrain(_) => FeatureLevel::TAGGED,
+            Self::ReturnDecisions(_) | Self::AcceptDecisions(_) => FeatureLevel::TAGGED,
+            Self::ImportJoinEntries(_) | Self::UpdateMesh(_) => FeatureLevel::TAGGED,
         }
     }
 
@@ -332,6 +345,10 @@ impl Action {
             Self::HandOver { .. } => "hand-over",
             Self::ClaimPodRange { .. } => "claim-pod-range",
             Self::CreateSiteCredential { .. } => "create-site-credential",
+            Self::ReturnDecisions(_) => "return-decisions",
+            Self::AcceptDecisions(_) => "accept-decisions",
+            Self::ImportJoinEntries(_) => "import-join-entries",
+            Self::UpdateMesh(_) => "update-mesh",
             Self::OfInstance { action, .. } => action.name(),
         }
     }

@@ -26,6 +26,7 @@ mod bytes;
 mod claims;
 mod command;
 mod credential;
+mod decision;
 mod drain;
 mod feature_level;
 pub mod format;
@@ -33,10 +34,12 @@ mod forms;
 mod history;
 mod indexes;
 mod instances;
+mod join_entry;
 mod key;
 mod key_range;
 mod lease;
 mod lease_clock;
+mod mesh_file;
 mod projection;
 mod projections;
 mod quota;
@@ -64,14 +67,23 @@ pub use command::{
 pub use credential::{
     Credential, CredentialState, IssuedCredential, Operator, OperatorRole, ROOT_HOLDER, SHARED_CREDENTIAL,
 };
+pub use decision::{
+    Acceptance, Admission, Content, Decision, Effect, Grants, HandIn, Membership, Numbers, Presence, Recovery,
+    Returned, Subject,
+};
 pub use drain::{DrainOptions, DrainRecord};
 pub use feature_level::{FeatureLevel, HistoryId};
 pub use format::FormatError;
 pub use history::History;
 pub use instances::{Checkpoint, Circumstances, Claim, FencedInstance, HolderSign, Instance, Instances, Standing};
+pub use join_entry::{JoinEntry, JoinImport};
 pub use key::{Key, Kind};
 pub use lease::LeaseRecord;
 pub use lease_clock::{LeaseClock, Reach, Reached};
+pub use mesh_file::{
+    Difference, MemberView, MeshChange, MeshPlan, MeshUpdate, MeshView, Omitted, PlanError, WantedEntry, WantedMember,
+    WantedMesh, WantedScope,
+};
 pub use projection::{Delta, Viewer, diff, patch, projection};
 pub use projections::{Audience, Entry, Filter, Projections, Update};
 pub use quota::{
@@ -87,7 +99,6 @@ pub use sites::{NamePrefix, OwnNamespace, SiteLimits};
 pub use state::State;
 pub use state::former_members::Lineage;
 pub use state::names::NameState;
-pub use state::restrictions::RestrictionCheck;
 pub use state::unattended::UnattendedJoin;
 pub use tagged::Tagged;
 pub use token::{PresentedToken, TOKEN_TTL_MAX_SECONDS, Token, TokenState, TokenUse};

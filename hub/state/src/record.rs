@@ -7,13 +7,16 @@ use mesh::model::{ClusterName, CredentialName, Scope, ScopeRecord, ServiceName, 
 use serde::{Deserialize, Serialize};
 
 use crate::credential::Credential;
+use crate::decision::{Numbered, Recovery, Subject};
 use crate::feature_level::{FeatureLevel, HistoryId};
 use crate::instances::Checkpoint;
+use crate::join_entry::{JoinEntry, JoinList};
 use crate::key::Key;
 use crate::quota::QuotaOverrides;
 use crate::resource::{ClusterRecord, SignedFact};
 use crate::retired::Retired;
 use crate::sites::SiteLimits;
+use crate::tagged::Tagged;
 
 /// A change of the hub's own nodes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,6 +51,11 @@ pub(crate) enum RecordKey {
     Departures,
     SiteLimits(CredentialName),
     Site(CredentialName, ClusterName),
+    OrphanedSite(ClusterName),
+    Recovery,
+    Numbered(Subject),
+    JoinList,
+    JoinEntry(ClusterName),
 }
 
 /// The names that a member had when it left.
@@ -98,6 +106,16 @@ pub(crate) enum Record {
     SiteLimits { name: CredentialName, limits: SiteLimits },
     /// A cluster name that a credential for sites has admitted.
     Site { credential: CredentialName, site: ClusterName },
+    /// A member that was admitted by a credential for sites which the hub no longer has.
+    OrphanedSite(Tagged<ClusterName>),
+    /// The last restore.
+    Recovery(Tagged<Recovery>),
+    /// The decisions about a subject that has changed since the first restore.
+    Numbered(Tagged<Box<Numbered>>),
+    /// The state has the list of join entries.
+    JoinList(Tagged<JoinList>),
+    /// A cluster that may join without a secret.
+    JoinEntry(Tagged<Box<JoinEntry>>),
 }
 
 impl Record {
@@ -122,6 +140,11 @@ impl Record {
             Self::Departures(_) => RecordKey::Departures,
             Self::SiteLimits { name, .. } => RecordKey::SiteLimits(name.clone()),
             Self::Site { credential, site } => RecordKey::Site(credential.clone(), site.clone()),
+            Self::OrphanedSite(Tagged(site)) => RecordKey::OrphanedSite(site.clone()),
+            Self::Recovery(_) => RecordKey::Recovery,
+            Self::Numbered(Tagged(numbered)) => RecordKey::Numbered(numbered.subject.clone()),
+            Self::JoinList(_) => RecordKey::JoinList,
+            Self::JoinEntry(Tagged(entry)) => RecordKey::JoinEntry(entry.cluster.clone()),
         }
     }
 }

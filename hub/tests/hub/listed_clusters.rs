@@ -1,5 +1,7 @@
 //! Clusters that join with a token of their service account, from an issuer on this machine.
 
+mod mesh_file;
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant, SystemTime};
@@ -190,7 +192,7 @@ async fn a_rotated_key_is_accepted_and_a_removed_cluster_stays_out() {
 
     *issuer.keys.lock() = new.key_set();
     eventually("the new key", async || join(&hub, &issuer, &new, "east").await.ok()).await;
-    assert!(join(&hub, &issuer, &old, "east").await.unwrap_err().to_string().contains("has signed"));
+    assert!(join(&hub, &issuer, &old, "another-ca").await.unwrap_err().to_string().contains("has signed"));
 
     for remove in [false, true] {
         hub.client

@@ -17,7 +17,7 @@ const READERS: &str = "shared root admin read-only";
 const RESOURCE_READERS: &str = "shared root admin read-only agent";
 const RESOURCE_WRITERS: &str = "shared root admin agent";
 
-const ALLOWED: [(&str, &str); 37] = [
+const ALLOWED: [(&str, &str); 46] = [
     ("Hub/Transact", RESOURCE_WRITERS),
     ("Hub/Read", RESOURCE_READERS),
     ("Hub/ReadPages", RESOURCE_READERS),
@@ -44,6 +44,7 @@ const ALLOWED: [(&str, &str); 37] = [
     ("HubCertificates/SyncRoots", "agent"),
     ("HubCertificates/RenewOperator", "shared"),
     ("HubCertificates/ListCertificates", READERS),
+    ("HubCertificates/ListSummaries", READERS),
     ("HubCertificates/SetRoots", "shared root admin node"),
     ("HubCertificates/ReportCertificates", "node"),
     ("HubCredentials/CreateCredential", ADMINS),
@@ -51,6 +52,14 @@ const ALLOWED: [(&str, &str); 37] = [
     ("HubCredentials/RevokeCredential", ADMINS),
     ("HubCredentials/JoinWithCredential", "shared root admin token-creator"),
     ("HubCredentials/ListJoinEntries", READERS),
+    ("HubDecisions/FollowDecisions", "agent"),
+    ("HubDecisions/ReturnDecisions", "agent"),
+    ("HubDecisions/GetRecovery", READERS),
+    ("HubDecisions/AcceptDecisions", ADMINS),
+    ("HubMesh/GetMesh", READERS),
+    ("HubMesh/PlanMesh", READERS),
+    ("HubMesh/ApplyMesh", ADMINS),
+    ("HubMesh/GetUnusedJoins", READERS),
     ("HubPeer/Append", "node"),
     ("HubPeer/Vote", "node"),
     ("HubPeer/InstallSnapshot", "node"),
@@ -96,8 +105,8 @@ async fn check(hub: &Hub, caller: &str, credentials: &Credentials) {
 
 #[test]
 fn every_rpc_is_listed() {
-    // It has its own listener, without client certificates.
-    let listed = ALLOWED.iter().map(|(rpc, _)| *rpc).chain(["Join/Join"]);
+    // They have their own listener, without client certificates.
+    let listed = ALLOWED.iter().map(|(rpc, _)| *rpc).chain(["Join/Join", "JoinDecisions/ReturnDecisions"]);
     assert_eq!(declared_rpcs(), listed.map(str::to_owned).collect(), "hint: say in ALLOWED who may call a new RPC");
 }
 

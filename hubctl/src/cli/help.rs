@@ -23,7 +23,7 @@ const GROUPS: [(&str, &[&str]); 6] = [
     ),
     ("Inspect the mesh", &["clusters", "services", "exports", "gateways", "plain-text"]),
     ("Watch live traffic", &["dashboard", "stat", "top", "links", "tap"]),
-    ("Operate", &["hub", "cluster", "trust", "drain", "undrain", "quota", "credential", "audit"]),
+    ("Operate", &["mesh", "hub", "cluster", "trust", "drain", "undrain", "quota", "credential", "audit"]),
     (
         "Troubleshoot",
         &["check", "analyze", "explain", "proxy-status", "routes", "policies", "endpoints", "log-level", "bug-report"],

@@ -4,6 +4,7 @@ mod agent_outage;
 mod federation;
 mod inherited;
 mod instances;
+mod mesh_file;
 mod mistakes;
 mod moved_calls;
 mod open_flows;

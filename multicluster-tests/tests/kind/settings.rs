@@ -24,6 +24,8 @@ for cluster in east west; do
   sh -c "$(hubctl token create --cluster $cluster) --gateway-service-type load-balancer --gateways 1 --values member.yaml"
 done
 "#;
+const WRITE_JOINS: &str = r#"jq -n --arg keys "$(west get --raw /openid/v1/jwks)" \
+  '{config: {joins: [{cluster: "west", issuer: "https://kubernetes.default.svc.cluster.local", keys: $keys}]}}' >joins.yaml"#;
 const ADD_JOINS: &str = "hubctl install hub --context kind-east --values joins.yaml";
 
 #[tokio::test]
@@ -59,7 +61,7 @@ async fn follow_the_pages(scenario: &KindScenario) {
         assert_eq!(settings(scenario).await, expected);
 
         step(&format!("round {round}: joins"));
-        run(scenario, &[&blocks(JOINS, "Join a cluster from Git")[0], ADD_JOINS]).await;
+        run(scenario, &[WRITE_JOINS, ADD_JOINS]).await;
         let joins: Value = serde_saphyr::from_str(&in_home(scenario, "cat joins.yaml").await).expect("YAML");
         expected["hub"]["values"]["settings"]["config"] = joins["config"].clone();
         assert_eq!(settings(scenario).await, expected);

@@ -1,5 +1,7 @@
 //! Runs docs/tasks/join-without-a-token.md with the real token issuers of the API servers.
 
+mod one_directory;
+
 use fleet::kind::KindOptions;
 use multicluster_tests::{KindScenario, require_tool, step};
 

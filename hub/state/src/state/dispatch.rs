@@ -2,8 +2,8 @@
 
 use super::apply_context::{ApplyContext, CommandEffect};
 use super::{
-    addresses, credentials, instances, join, leases, membership, nodes, pod_ranges, quotas, raise, restrictions,
-    scopes, tokens, transact, unattended,
+    addresses, credentials, decisions, instances, join, join_entries, leases, membership, mesh_update, nodes,
+    pod_ranges, quotas, raise, restrictions, scopes, tokens, transact, unattended,
 };
 use crate::command::{Action, ApplyResult, Command};
 use crate::drain::DrainOptions;
@@ -17,6 +17,9 @@ impl State {
     pub fn apply(&mut self, command: &Command) -> ApplyResult {
         let mut context = ApplyContext::begin(self);
         let outcome = dispatch(&mut context, command, &command.action);
+        if matches!(outcome, Ok(CommandEffect::Changed(_))) {
+            decisions::number(&mut context, &command.action);
+        }
         context.end(command, outcome)
     }
 
@@ -100,6 +103,12 @@ fn dispatch(context: &mut ApplyContext<'_>, command: &Command, action: &Action) 
         Action::StartDrain(Tagged(DrainRequest { cluster, role, over_ms, options })) => {
             membership::drain(context, (role, cluster), *over_ms, *options, command.now_ms)
         }
+        Action::ReturnDecisions(Tagged(hand_in)) => Ok(decisions::returns::take(context, hand_in, command.now_ms)),
+        Action::AcceptDecisions(Tagged(acceptance)) => {
+            decisions::returns::accept(context, acceptance, &command.actor, command.now_ms)
+        }
+        Action::ImportJoinEntries(Tagged(import)) => Ok(join_entries::import(context, import)),
+        Action::UpdateMesh(Tagged(update)) => mesh_update::apply(context, update, command.now_ms),
         Action::OfInstance { cluster, instance, action, .. } => {
             match **action {
                 Action::Transact { .. } => context.state().check_publisher(cluster, instance)?,

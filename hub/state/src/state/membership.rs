@@ -133,10 +133,11 @@ fn withdraw(context: &mut ApplyContext<'_>, leave: &Leave, now_ms: u64) -> Resul
     if drain_record(context, cluster).is_some_and(|known| known.leaving) {
         return Ok(CommandEffect::Replayed(context.revision() - 1));
     }
-    let alone = exported_by_nobody_else(&context.state().resources, cluster);
-    if !leave.force && !alone.is_empty() {
-        let services = alone.iter().take(4).map(ToString::to_string).collect::<Vec<_>>().join(", ");
-        return Err(Refusal::LastExporter { cluster: cluster.clone(), services, count: alone.len() as u64 });
+    if !leave.force {
+        let alone = exported_by_nobody_else(&context.state().resources, cluster);
+        if !alone.is_empty() {
+            return Err(last_exporter(cluster, alone.iter()));
+        }
     }
     let exports = key_range::exports_of(&context.state().resources, cluster);
     for key in exports.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
@@ -149,6 +150,16 @@ fn withdraw(context: &mut ApplyContext<'_>, leave: &Leave, now_ms: u64) -> Resul
     set(context, cluster, DrainRecord { started_at_ms: now_ms, over_ms: 0, leaving: true });
     let forced = if leave.force { ", forced" } else { "" };
     Ok(CommandEffect::Changed(format!("cluster {cluster} leaves: exports withdrawn, tokens void{forced}")))
+}
+
+/// The rejection of a removal with which these services would disappear.
+pub(super) fn last_exporter<'a>(
+    cluster: &ClusterName,
+    lost: impl ExactSizeIterator<Item = &'a ServiceName>,
+) -> Refusal {
+    let count = lost.len() as u64;
+    let services = lost.take(4).map(ToString::to_string).collect::<Vec<_>>().join(", ");
+    Refusal::LastExporter { cluster: cluster.clone(), services, count }
 }
 
 /// Services that only this cluster exports.

@@ -21,7 +21,8 @@ impl State {
         }
     }
 
-    fn quota_overrides(&self, cluster: &ClusterName) -> QuotaOverrides {
+    /// The limits of a cluster that are not the defaults.
+    pub(crate) fn quota_overrides(&self, cluster: &ClusterName) -> QuotaOverrides {
         match self.records.get(&RecordKey::Quota(cluster.clone())) {
             Some(Record::Quota { overrides, .. }) => *overrides,
             _ => QuotaOverrides::default(),
@@ -35,7 +36,11 @@ pub(super) fn set(
     new: QuotaOverrides,
     reset: bool,
 ) -> Result<CommandEffect, Refusal> {
-    context.require_member(cluster)?;
+    // A listed cluster finds its quota when it joins.
+    if !context.state().is_awaited(cluster) {
+        context.require_member(cluster)?;
+    }
+
     let before = context.state().quota_overrides(cluster);
     let kept = if reset { QuotaOverrides::default() } else { before };
     let overrides = QuotaOverrides {

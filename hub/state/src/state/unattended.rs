@@ -7,7 +7,7 @@ use mesh::model::Scope;
 
 use super::apply_context::{ApplyContext, CommandEffect};
 use super::names::{NameState, check_name_is_free};
-use super::{join, tokens};
+use super::{join, join_entries, tokens};
 use crate::command::{Command, Join};
 use crate::refusal::Refusal;
 use crate::requests::NewToken;
@@ -60,9 +60,10 @@ impl State {
             return Ok(UnattendedJoin::Repeated);
         }
 
-        let scope = tokens::scope_for(self, actor, &join.cluster, scope)?;
+        let given = tokens::scope_for(self, actor, &join.cluster, scope)?;
         check_name_is_free(self, &join.cluster)?;
+        join_entries::check_join(self, actor, &join.cluster, scope)?;
 
-        Ok(UnattendedJoin::New(scope))
+        Ok(UnattendedJoin::New(given))
     }
 }

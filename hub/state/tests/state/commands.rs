@@ -2,11 +2,13 @@
 
 mod churn;
 mod credentials;
+mod decisions;
 mod fan_out;
 mod golden;
 mod instances;
 mod levels;
 mod limits;
+mod mesh_file;
 mod pod_ranges;
 mod scopes;
 mod second_joins;

@@ -2,17 +2,22 @@
 
 use std::future::ready;
 
-use api::hub::{Cluster as Record, JoinEntry};
+use api::hub::{Cluster as Record, JoinEntry, UnusedJoins};
 use mesh::model::Scope;
 
 use super::probe::{Check, PROBE_TIMEOUT, Verdict};
 use crate::context::Context;
 
-/// Returns a warning for each join entry that has a problem. The list is empty if the hub does not answer, which
-/// another check reports.
+/// The most clusters that one warning names.
+const NAMES_MAX: usize = 5;
+
+/// Returns a warning for each join entry that has a problem, and for each node that lists entries in vain. The list is
+/// empty if the hub does not answer, which another check reports.
 pub(super) async fn checks(context: &Context, records: &[Record]) -> Vec<Check> {
     let Ok(hub) = context.hub() else { return Vec::new() };
-    let listed = hub.with_deadline(PROBE_TIMEOUT).list_join_entries().await.unwrap_or_default();
+    let hub = hub.with_deadline(PROBE_TIMEOUT);
+    let Ok(listed) = hub.list_join_entries().await else { return Vec::new() };
+    let files = hub.unused_joins().await;
 
     let row = |entry: &JoinEntry| {
         let member = records.iter().find(|record| record.name == entry.cluster);
@@ -20,7 +25,27 @@ pub(super) async fn checks(context: &Context, records: &[Record]) -> Vec<Check> 
         let seen = problem(entry, rights.as_ref())?;
         Some(Check::judged(format!("{}: join entry", entry.cluster), ready((Verdict::Warn, seen))))
     };
-    listed.entries.iter().filter_map(row).collect()
+    let file_row = |file: &UnusedJoins| {
+        Some(Check::judged(format!("hub node {}: joins", file.node_id), ready((Verdict::Warn, unused(file)?))))
+    };
+    listed.entries.iter().filter_map(row).chain(files.iter().filter_map(file_row)).collect()
+}
+
+/// Describes the entries of a node's file that have no effect, or returns `None` if it has none.
+fn unused(UnusedJoins { entries, differing, .. }: &UnusedJoins) -> Option<String> {
+    let shown = differing[..differing.len().min(NAMES_MAX)].join(", ");
+    let state = match differing.len() {
+        0 => "which has all of its entries".to_owned(),
+        1..=NAMES_MAX => format!("which differs for {shown}"),
+        count => format!("which differs for {shown} and {} more", count - NAMES_MAX),
+    };
+
+    (*entries > 0).then(|| {
+        format!(
+            "`joins` in the node's configuration has no effect, because the hub stores the list, {state}; hint: edit \
+             the list with `hubctl mesh apply`, and remove `joins` from the configuration"
+        )
+    })
 }
 
 /// Describes why an entry does not have its intended effect, or returns `None` if it does. `rights` is the scope of the
@@ -56,6 +81,20 @@ fn problem(entry: &JoinEntry, rights: Option<&Scope>) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_file_with_entries_is_reported_once_the_hub_stores_the_list() {
+        let file = |entries, differing: usize| UnusedJoins {
+            node_id: 1,
+            entries,
+            differing: (0..differing).map(|it| format!("c{it}")).collect(),
+        };
+
+        assert_eq!(unused(&file(0, 0)), None);
+        assert!(unused(&file(9, 0)).unwrap().contains("has all of its entries; hint:"));
+        assert!(unused(&file(9, 2)).unwrap().contains("differs for c0, c1; hint:"));
+        assert!(unused(&file(9, 7)).unwrap().contains("c4 and 2 more; hint:"));
+    }
 
     #[test]
     fn an_entry_without_its_effect_is_reported() {

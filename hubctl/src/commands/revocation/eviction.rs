@@ -49,7 +49,7 @@ impl Hub {
         }
 
         let departure = hub_state::departure_text(cluster);
-        Some(hub.list_audit(u32::MAX).await.ok()?.entries.iter().any(|entry| entry.action == departure))
+        Some(hub.list_audit(u32::MAX).await.ok()?.entries.iter().any(|entry| entry.action.contains(&departure)))
     }
 
     /// Ends the cluster's unused tokens and its membership. A second call continues where the first has stopped.

@@ -2,9 +2,10 @@
 
 use hub_state::{
     Action, Checkpoint, Compare, DrainOptions, FactContent, FeatureLevel, HistoryId, HolderSign, Key, NodeChange,
-    Operation, OperatorRole, QuotaOverrides, Refusal, Retired, Role, SignedFact, Statement,
+    Operation, OperatorRole, QuotaOverrides, Refusal, Retired, Role, SignedFact, State, Statement,
 };
 
+use crate::commands::mesh_file;
 use crate::commands::support::*;
 
 pub(super) fn actions(level: FeatureLevel) -> Vec<Action> {
@@ -53,9 +54,19 @@ pub(super) fn actions(level: FeatureLevel) -> Vec<Action> {
     if level >= FeatureLevel::TAGGED {
         actions.push(Action::RaiseFeatureLevel { level: FeatureLevel::TAGGED, history_id: HistoryId([7; 16]) });
         actions.extend(requests(level));
+        actions.push(mesh_file::golden_import());
+        actions.push(mesh_file::golden_update(&state_after(&actions)));
     }
 
     actions
+}
+
+fn state_after(actions: &[Action]) -> State {
+    let mut state = State::default();
+    for action in actions {
+        apply(&mut state, action.clone());
+    }
+    state
 }
 
 fn initial_actions() -> Vec<Action> {
