@@ -141,7 +141,7 @@ fn follow_scopes(facts: &mut RemoteFacts, previous: &AcceptedFacts, policy: &Acc
     for (cluster, member) in &mut facts.accepted.members {
         let before = previous.members.get(cluster);
         let offered = mirror.member(cluster).map_or_else(|| before?.scope.clone(), |record| record.scope_record());
-        let known = scope::last_known(before.map(|it| &**it), offered.as_ref(), facts.history.has_seen_restore);
+        let known = scope::last_known(before.map(|it| &**it), offered.as_ref());
         let (scope, reason) = scope::follow(policy, cluster, known.as_ref(), offered);
         if member.scope != scope {
             Arc::make_mut(member).scope = scope;

@@ -173,14 +173,9 @@ pub enum Reason {
     },
     /// The hub has an older scope than the one in effect, which is given.
     #[error(
-        "the hub has an older and wider one than the rights in effect ({0}), as after a restore; hint: set it again with `hubctl cluster scope`"
+        "the hub has an older and wider one than the rights in effect ({0}), as after a restore; hint: see `hubctl hub decisions`, or set it again with `hubctl cluster scope`"
     )]
     OlderScope(String),
-    /// The only scope that this agent has seen comes from a backup of the hub.
-    #[error(
-        "it comes from a backup of the hub, so the member has no rights here; hint: set it again with `hubctl cluster scope`"
-    )]
-    RestoredScope,
 }
 
 impl Reason {
@@ -194,7 +189,7 @@ impl Reason {
             Self::UnknownCluster => "unknown-cluster",
             Self::NotAccepted(_) | Self::WiderScope { .. } => "not-accepted",
             Self::Signature(_) => "signature",
-            Self::Replayed { .. } | Self::OlderScope(_) | Self::RestoredScope => "replayed",
+            Self::Replayed { .. } | Self::OlderScope(_) => "replayed",
             Self::Equivocated(_) => "equivocated",
         }
     }

@@ -6,7 +6,6 @@
 mod cursor;
 mod feed;
 mod pages;
-mod restrictions;
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -56,12 +55,11 @@ pub(crate) async fn start(
         () = std::future::ready(()) => {}
     }
     let viewer = caller.viewer()?;
-    let cursor = Cursor::new(viewer.clone(), request.clone());
+    let cursor = Cursor::new(viewer.clone(), request);
     feed.catch_up();
     if feed.read(|published| cursor.is_beyond(published)) {
         // Either this node lags, or the hub was restored. Only the latter may take a client back, by a snapshot.
         node.barrier().await?;
-        restrictions::check(node, &caller, &request).await?;
         feed.catch_up();
     }
     let (sender, receiver) = mpsc::channel(2);
@@ -98,9 +96,8 @@ impl Watcher {
             drop(room(sender).await?);
             let addresses = self.node.api_addresses();
             if let Some(pages) = self.feed.read(|published| self.cursor.advance(published, addresses, occasion))? {
-                let restriction_count = self.node.replica().read(hub_state::State::restriction_count);
                 for page in pages {
-                    room(sender).await?.send(Ok(pb::WatchResponse { restriction_count, ..page }));
+                    room(sender).await?.send(Ok(page));
                 }
                 progress_due = Instant::now() + PROGRESS_INTERVAL;
             }

@@ -2,11 +2,9 @@
 //! what it says about those that changed since the backup is skipped. Pure.
 
 use std::collections::BTreeMap;
-use std::num::NonZeroU64;
 
 use api::hub::{Key, Kind, Lease, Resource};
 use api::trust::{Bundle, Export, GatewaySet, Signed};
-use hub_client::WatchPosition;
 use mesh::CollectTree as _;
 use mesh::model::{ClusterName, is_marker};
 use prost::Message;
@@ -27,12 +25,6 @@ const UNLISTED_WAIT_MS: u64 = 600_000;
 pub(crate) struct History {
     /// The hub's history id, hexadecimal; empty at feature level 1. `None` before the first contact.
     id: Option<String>,
-    /// Whether the agent has known an earlier history.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(super) has_seen_restore: bool,
-    /// How often the hub has restricted a member in that history.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    restriction_count: Option<NonZeroU64>,
     /// Clusters about which the hub is behind.
     pub(crate) awaited: BTreeMap<ClusterName, AwaitedCluster>,
     /// When the agent has seen each member. Unlike the other fields, this one is kept when the hub starts a new
@@ -107,24 +99,7 @@ impl History {
             let next = if is_restored { found } else { self.awaited.get(cluster)?.narrowed_to(found)? };
             (!next.facts.is_empty() && !next.is_overdue(now_ms)).then(|| (cluster.clone(), next))
         });
-        Self {
-            awaited: awaited.collect_tree(),
-            memberships: self.memberships.clone(),
-            id: Some(id),
-            has_seen_restore: self.has_seen_restore || is_restored,
-            restriction_count: NonZeroU64::new(mirror.restriction_count),
-        }
-    }
-
-    /// Where to resume the watch. An empty mirror needs a snapshot, but the hub must learn what the agent has stored.
-    pub(crate) fn position(&self, mirror: &HubMirror) -> WatchPosition {
-        let HubMirror { revision, restriction_count, .. } = *mirror;
-        let Some(stored_count) = self.restriction_count.filter(|_| revision == 0) else {
-            return WatchPosition { revision, history_id: mirror.history_id.clone(), restriction_count };
-        };
-        let history_id =
-            self.id.as_deref().and_then(|id| u128::from_str_radix(id, 16).ok()).unwrap_or(0).to_be_bytes().to_vec();
-        WatchPosition { revision, history_id, restriction_count: stored_count.get() }
+        Self { awaited: awaited.collect_tree(), memberships: self.memberships.clone(), id: Some(id) }
     }
 
     /// Whether the accepted fact stays as it is, whatever the hub has under the key.

@@ -14,8 +14,6 @@ pub(crate) struct HubMirror {
     pub(crate) revision: u64,
     /// The history that the revision belongs to; empty at feature level 1.
     pub(crate) history_id: Vec<u8>,
-    /// See [`WatchResponse::restriction_count`].
-    pub(crate) restriction_count: u64,
     /// By kind, cluster and name: bundles come before what depends on them. The same `Arc` until one changes.
     pub(crate) resources: Arc<BTreeMap<(i32, String, String), Resource>>,
 }
@@ -36,7 +34,6 @@ impl HubMirror {
         }
         self.revision = message.revision;
         self.history_id = message.history_id;
-        self.restriction_count = message.restriction_count;
     }
 
     /// One resource of a cluster.

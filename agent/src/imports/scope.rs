@@ -5,20 +5,10 @@ use mesh::model::{ClusterName, Scope, ScopeRecord};
 use super::{AcceptancePolicy, AcceptedMember, Reason};
 
 /// The scope with which to compare an offered one. A member gets no rights from a scope that may have been narrowed unseen.
-pub(crate) fn last_known(
-    member: Option<&AcceptedMember>,
-    offered: Option<&ScopeRecord>,
-    has_seen_restore: bool,
-) -> Option<ScopeRecord> {
+pub(crate) fn last_known(member: Option<&AcceptedMember>, offered: Option<&ScopeRecord>) -> Option<ScopeRecord> {
     let is_visible = member.is_some_and(|it| it.bundle.present);
-    let known = member.and_then(|it| it.scope.clone());
-    let is_restored = |record: &ScopeRecord| record.set_at_ms == ScopeRecord::RESTORED_MS;
-    // An agent that has joined after the restore knows the member only from the backup.
-    let was_peer = is_visible && has_seen_restore;
-    if !was_peer && offered.is_some_and(is_restored) && known.as_ref().is_none_or(is_restored) {
-        return Some(ScopeRecord { scope: Scope::default(), set_at_ms: ScopeRecord::WITHHELD_MS });
-    }
-    let mut known = known?;
+    let mut known = member?.scope.clone()?;
+
     // A narrower scope can hide its member, and then never arrives.
     if !is_visible && offered.is_none_or(|it| it.set_at_ms < known.set_at_ms) {
         known.scope = Scope::default();
@@ -46,7 +36,6 @@ pub(crate) fn follow(
         return (Some(ScopeRecord { set_at_ms, ..offered }), None);
     }
     let reason = match is_older {
-        true if known.set_at_ms == ScopeRecord::WITHHELD_MS => Reason::RestoredScope,
         true => Reason::OlderScope(known.scope.to_string()),
         false => Reason::WiderScope { scope: offered.scope.to_string(), digest },
     };
@@ -56,51 +45,10 @@ pub(crate) fn follow(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::facts::tests::{mirror, resource};
-    use crate::facts::{HubMirror, RemoteFacts, import};
-    use crate::imports::tests::{Signer, policy};
+    use crate::imports::tests::policy;
 
     fn record(may_import: &str, set_at_ms: u64) -> Option<ScopeRecord> {
         Some(ScopeRecord { scope: Scope { may_import: may_import.parse().unwrap(), ..Scope::default() }, set_at_ms })
-    }
-
-    #[test]
-    fn a_new_member_gives_no_right_from_a_backup_until_the_scope_is_set_again() {
-        let west: ClusterName = "west".parse().unwrap();
-        let restored = record("a", ScopeRecord::RESTORED_MS);
-        let (withheld, reason) =
-            follow(&policy(), &west, last_known(None, restored.as_ref(), false).as_ref(), restored);
-        assert_eq!((&withheld, reason), (&record("", ScopeRecord::WITHHELD_MS), Some(Reason::RestoredScope)));
-        assert_eq!(follow(&policy(), &west, withheld.as_ref(), record("a", 9)), (record("a", 9), None));
-        assert_eq!(last_known(None, record("a", 9).as_ref(), false), None);
-    }
-
-    /// Whether west's export is imported after each state of the hub, given as its history and what it has about west.
-    fn imports(states: &[(u8, &str)]) -> Vec<bool> {
-        let west = Signer::new("west");
-        let scope = Some((&Scope::unrestricted()).into());
-        let record = api::hub::Cluster { scope, scope_set_at_ms: ScopeRecord::RESTORED_MS, ..Default::default() };
-        let signed = [west.bundle(1), west.export(1)];
-        let mut facts = RemoteFacts::default();
-        let follow = |&(history, what): &(u8, &str)| {
-            let record = resource(api::hub::Kind::Cluster, "west", "", &record);
-            let resources =
-                signed.iter().filter(|_| what != "hidden").cloned().chain((what == "restored").then_some(record));
-            let hub = HubMirror { history_id: vec![history], ..mirror(1, resources.collect()) };
-            facts = import(&facts, &policy(), &hub, 0);
-            facts.accepted.members.values().any(|it| it.offered_to(&policy().own).next().is_some())
-        };
-        states.iter().map(follow).collect()
-    }
-
-    #[test]
-    fn only_a_peer_from_before_the_restore_keeps_restored_rights() {
-        assert_eq!(
-            imports(&[(1, "shown"), (2, "restored"), (2, "hidden"), (3, "restored")]),
-            [true, true, false, false]
-        );
-        assert_eq!(imports(&[(1, "shown"), (2, "shown"), (2, "restored")]), [true; 3]);
-        assert_eq!(imports(&[(2, "shown"), (2, "restored")]), [true, false], "the agent has joined after the restore");
     }
 
     #[test]

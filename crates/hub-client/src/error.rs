@@ -38,8 +38,8 @@ pub enum HubError {
     /// No node answered before the deadline, and at least one rejected the certificate of the calling cluster.
     #[error(
         "hub node {address} rejects this cluster's certificate: the cluster is not a member of the mesh, or the hub does \
-         not know its CA\nhint: if the cluster was removed, or the hub was restored from an older backup, join it again \
-         with a token from `hubctl token create`"
+         not know its CA\nhint: if the cluster was removed, join it again with a token from `hubctl token create`; if \
+         the hub was restored, see `hubctl hub decisions`"
     )]
     NotAccepted {
         /// The node that rejected the certificate.

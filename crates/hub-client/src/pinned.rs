@@ -3,14 +3,18 @@
 
 use std::io;
 
+use hyper_util::rt::TokioIo;
 use identity::{PeerError, PeerPolicy, TlsError};
 use mesh::model::{MeshId, NameError, TrustDomain};
+use parking_lot::Mutex;
 use tokio::net::TcpStream;
 use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::pki_types::CertificateDer;
+use tonic::Status;
+use tonic::transport::{Channel, Uri};
 
 use crate::HUB_ACCOUNT;
-use crate::connection::{ALPN_H2, TLS_TIMEOUT, describe_interception, dial};
+use crate::connection::{ALPN_H2, TLS_TIMEOUT, describe_interception, dial, endpoint};
 
 /// The trust domain of a mesh's hub is this and the mesh id.
 const HUB_PREFIX: &str = "hub.";
@@ -35,6 +39,20 @@ impl PinnedHub {
 pub(crate) struct HubConnection {
     pub(crate) io: TlsStream<TcpStream>,
     pub(crate) hub: PinnedHub,
+}
+
+impl HubConnection {
+    /// A gRPC channel that uses this connection, and opens no other.
+    pub(crate) fn into_channel(self, address: &str) -> Result<Channel, Status> {
+        let once = Mutex::new(Some(self.io));
+        let connector = tower::service_fn(move |_: Uri| {
+            let io = once.lock().take();
+            async move { io.map(TokioIo::new).ok_or_else(|| io::Error::from(io::ErrorKind::NotConnected)) }
+        });
+
+        let endpoint = endpoint(address).map_err(|error| Status::invalid_argument(error.to_string()))?;
+        Ok(endpoint.connect_with_connector_lazy(connector))
+    }
 }
 
 /// Why there is no verified connection.

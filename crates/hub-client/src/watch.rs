@@ -15,8 +15,6 @@ pub struct WatchPosition {
     pub revision: u64,
     /// The history that it belongs to; empty = not known.
     pub history_id: Vec<u8>,
-    /// See [`WatchRequest::restriction_count`].
-    pub restriction_count: u64,
 }
 
 /// A running watch. When [`next`](Watch::next) fails, resume from its [`position`](Watch::position): the client
@@ -37,8 +35,8 @@ impl HubClient {
 
     /// Watches from where an earlier watch ended. If the hub was restored meanwhile, a snapshot comes first.
     pub async fn resume(&self, position: WatchPosition) -> Result<Watch, HubError> {
-        let WatchPosition { revision, history_id, restriction_count } = position.clone();
-        let request = WatchRequest { revision, history_id, paged: true, restriction_count };
+        let WatchPosition { revision, history_id } = position.clone();
+        let request = WatchRequest { revision, history_id, paged: true, ..WatchRequest::default() };
         let watching = |channel, request| async move { rpc(channel).watch(request).await };
         let (node, stream) = self.call_with_failover(request, watching).await?;
         Ok(Watch { client: self.clone(), node, stream, pages: WatchPages::default(), position })
@@ -67,11 +65,7 @@ impl Watch {
                     return Err(HubError::WatchEnded { source: Some(Box::new(status)) });
                 }
 
-                self.position = WatchPosition {
-                    revision: message.revision,
-                    history_id: message.history_id.clone(),
-                    restriction_count: message.restriction_count,
-                };
+                self.position = WatchPosition { revision: message.revision, history_id: message.history_id.clone() };
                 return Ok(message);
             }
         }

@@ -172,6 +172,7 @@ fn size(action: &Action) -> usize {
             sum + OVERHEAD + value
         }),
         Action::Join(join) => OVERHEAD + join.bundle.bytes.len(),
+        Action::UpdateMesh(_) | Action::ImportJoinEntries(_) | Action::ReturnDecisions(_) => BYTES_MAX,
         _ => OVERHEAD,
     }
 }

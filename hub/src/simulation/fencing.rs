@@ -2,12 +2,13 @@
 //! events (ADR 42).
 //!
 //! The decisions of all three, the hub's state and the conversions between their messages are the production code.
-//! Raft, which the other simulations cover, and all I/O are left out. `world` checks the guarantee at every step, and
-//! `events` defines what can happen.
+//! Raft, which the other simulations cover, and all I/O are left out. `world` checks the guarantee at every step, `keeper`
+//! checks that a restore undoes no decision (ADR 56), and `events` defines what can happen.
 
 mod caller;
 mod events;
 mod installation;
+mod keeper;
 mod leader;
 mod scenarios;
 mod world;

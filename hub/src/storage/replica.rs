@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use hub_state::{Change, History, Kind, Refusal, State};
+use hub_state::{Action, Change, History, Kind, Refusal, State};
 use mesh::CollectTree as _;
 use parking_lot::{RwLock, RwLockReadGuard};
 use tokio::sync::watch;
@@ -23,6 +23,8 @@ pub(crate) struct Position {
     pub index: u64,
     /// Grows whenever the bundle of a member may have changed.
     pub bundles: u64,
+    /// Grows whenever [`State::decisions`] may have changed.
+    pub decisions: u64,
 }
 
 /// The replicated state in memory; clones share it. Locks are held for computation only, never across a wait.
@@ -48,6 +50,8 @@ struct Inner {
     history: History,
     /// See [`Position::bundles`].
     bundles: u64,
+    /// See [`Position::decisions`].
+    decisions: u64,
     applied: Option<LogId>,
     membership: StoredMembership,
 }
@@ -55,8 +59,9 @@ struct Inner {
 impl Replica {
     pub(super) fn new(state: State, applied: Option<LogId>, membership: StoredMembership) -> Self {
         let history = History::new(HISTORY_CHANGES, state.revision());
-        let position = Position { revision: state.revision(), index: applied.map_or(0, |id| id.index), bundles: 0 };
-        let inner = Inner { state, history, bundles: 0, applied, membership };
+        let index = applied.map_or(0, |id| id.index);
+        let position = Position { revision: state.revision(), index, ..Position::default() };
+        let inner = Inner { state, history, bundles: 0, decisions: 0, applied, membership };
         Self {
             inner: Arc::new(RwLock::new(inner)),
             position: watch::Sender::new(position),
@@ -120,7 +125,9 @@ impl Replica {
         for command in &batch.commands {
             let applied = inner.state.apply(command);
             audit(command, &applied.outcome, &applied.changes);
-            inner.bundles += u64::from(applied.changes.iter().any(|change| change.key.kind() == Kind::Bundle));
+            let has_bundle = applied.changes.iter().any(|change| change.key.kind() == Kind::Bundle);
+            inner.bundles += u64::from(has_bundle);
+            inner.decisions += u64::from(has_bundle || !is_routine(&command.action));
             inner.history.push(applied.changes);
             rows.extend(applied.rows);
             answers.push(applied.outcome);
@@ -133,6 +140,8 @@ impl Replica {
         let mut inner = self.inner.write();
         inner.applied = Some(log_id);
         inner.membership = membership;
+        // Members keep the nodes' join addresses with the decisions.
+        inner.decisions += 1;
     }
 
     pub(super) fn set_applied(&self, log_id: LogId) {
@@ -142,7 +151,8 @@ impl Replica {
     pub(super) fn install(&self, state: State, applied: Option<LogId>, membership: StoredMembership) {
         let mut inner = self.inner.write();
         inner.history = History::new(HISTORY_CHANGES, state.revision());
-        *inner = Inner { state, applied, membership, history: inner.history.clone(), bundles: inner.bundles + 1 };
+        let (bundles, decisions) = (inner.bundles + 1, inner.decisions + 1);
+        *inner = Inner { state, applied, membership, history: inner.history.clone(), bundles, decisions };
         drop(inner);
         self.publish();
     }
@@ -150,10 +160,10 @@ impl Replica {
     pub(super) fn publish(&self) {
         let inner = self.lock();
         let (revision, index) = (inner.state.revision(), inner.applied.map_or(0, |id| id.index));
-        let bundles = inner.bundles;
+        let (bundles, decisions) = (inner.bundles, inner.decisions);
         drop(inner);
         self.position.send_if_modified(|position| {
-            let next = Position { revision, index, bundles };
+            let next = Position { revision, index, bundles, decisions };
             std::mem::replace(position, next) != next
         });
     }
@@ -161,6 +171,18 @@ impl Replica {
     fn lock(&self) -> RwLockReadGuard<'_, Inner> {
         self.inner.read()
     }
+}
+
+/// The frequent writes of agents, which decide nothing about a member.
+fn is_routine(action: &Action) -> bool {
+    matches!(
+        action.requested(),
+        Action::Transact { .. }
+            | Action::ExpireLease { .. }
+            | Action::ReviveLease { .. }
+            | Action::ClaimName { .. }
+            | Action::NoteCheckpoint { .. }
+    )
 }
 
 /// One line for every write, on every node.

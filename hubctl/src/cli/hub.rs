@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Subcommand;
 
 use super::hub_nodes::{
-    AddNode, IssueNode, PromoteNode, Recover, RemoveNode, ReplaceNode, Restore, TakeBackup, Verify,
+    AddNode, Decisions, IssueNode, PromoteNode, Recover, RemoveNode, ReplaceNode, Restore, TakeBackup, Verify,
 };
 
 #[derive(Debug, Subcommand)]
@@ -46,6 +46,8 @@ pub(crate) enum HubCommand {
     ///
     /// Changes that had not reached these nodes are lost. Nodes of the old hub stop when they return.
     Recover(Recover),
+    /// Show the joins, removals, scopes and revocations that have come back since a restore, and those that wait
+    Decisions(Decisions),
     /// Verify a backup and show its contents; without a file, compare the state of the running nodes
     Verify(Verify),
     /// Show the clusters that may join without a secret, and the values that they need

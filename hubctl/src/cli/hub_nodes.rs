@@ -7,6 +7,7 @@ use clap::{Args, value_parser};
 use hint::Hint;
 use hub_client::{Member, is_host_port};
 use hub_state::backup::Addresses;
+use mesh::model::ClusterName;
 
 use super::duration::parse_duration;
 use super::kubernetes::PlatformOptions;
@@ -102,6 +103,8 @@ pub(crate) struct Recover {
     #[arg(long, value_name = "CONTEXT")]
     pub(crate) on: String,
     #[command(flatten)]
+    pub(crate) later: LaterDecisions,
+    #[command(flatten)]
     pub(crate) consent: Consent,
     #[command(flatten)]
     pub(crate) timeout: Timeout,
@@ -169,6 +172,8 @@ pub(crate) struct Restore {
     #[arg(long, value_name = "CONTEXT", conflicts_with_all = ["members", "dir", "data_dir"])]
     pub(crate) on: Option<String>,
     #[command(flatten)]
+    pub(crate) later: LaterDecisions,
+    #[command(flatten)]
     pub(crate) directories: NodeDirectories,
     #[command(flatten)]
     pub(crate) timeout: Timeout,
@@ -176,6 +181,36 @@ pub(crate) struct Restore {
     pub(crate) consent: Consent,
     #[command(flatten)]
     pub(crate) cluster: NewCluster,
+}
+
+/// What a restored hub does with the decisions that its members have kept.
+#[derive(Debug, Clone, Copy, Args)]
+pub(crate) struct LaterDecisions {
+    /// Take back no join and no wider scope from after the backup, as after a compromise; removals and revocations return
+    #[arg(long)]
+    pub(crate) decline_joins: bool,
+    /// Stay at feature level 5, for nodes of 0.6.0; you must then repeat every later removal, scope and revocation
+    #[arg(long, conflicts_with = "decline_joins")]
+    pub(crate) keep_feature_level: bool,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Decisions {
+    /// Let the waiting or declined join or scope of this member take effect; repeat it for more members
+    #[arg(long, value_name = "MEMBER")]
+    pub(crate) accept: Vec<ClusterName>,
+    /// Drop the waiting join or scope of this member for good, as for one that you had removed
+    #[arg(long, value_name = "MEMBER", conflicts_with = "accept")]
+    pub(crate) reject: Vec<ClusterName>,
+    /// Confirm that no later decision exists, if no member without a scope can
+    #[arg(long, conflicts_with_all = ["accept", "reject"])]
+    pub(crate) confirm: bool,
+}
+
+impl Decisions {
+    pub(crate) fn is_change(&self) -> bool {
+        self.confirm || !self.accept.is_empty() || !self.reject.is_empty()
+    }
 }
 
 #[derive(Debug, Args)]

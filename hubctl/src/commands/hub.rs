@@ -2,6 +2,7 @@
 
 mod backup;
 mod compare;
+pub(super) mod decisions;
 mod feature_level;
 mod joins;
 mod members;
@@ -27,6 +28,7 @@ pub(super) async fn run(context: &Context, command: HubCommand) -> Result<u8> {
         }
         HubCommand::Certificate(command) => Box::pin(super::certificates::run(context, command)).await,
         HubCommand::Status => status::run(context).await,
+        HubCommand::Decisions(options) => decisions::run(context, options).await,
         HubCommand::Joins => joins::run(context).await,
         HubCommand::Issue(options) => Box::pin(members::issue(context, options)).await,
         HubCommand::Add(options) => Box::pin(members::add(context, options)).await,

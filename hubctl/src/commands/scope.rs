@@ -2,7 +2,6 @@
 
 pub(super) mod enforcement;
 mod impact;
-pub(super) mod restore;
 
 use std::time::Duration;
 

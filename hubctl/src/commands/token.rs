@@ -29,18 +29,8 @@ async fn create(context: &Context, options: CreateToken) -> Result<u8> {
     let CreateToken { cluster, trust_domain, ttl, reuse_name, machine: is_machine, unrestricted, scope } = options;
     let cluster = ClusterName::new(cluster)?;
     let trust_domain = trust_domain.map(TrustDomain::new).transpose()?;
-    let mut wanted = scope.over(None)?;
+    let wanted = scope.over(None)?;
     let operator = context.operator()?;
-
-    if wanted.is_none() && !reuse_name {
-        wanted = Box::pin(super::scope::restore::lost(context, &operator, &cluster)).await?;
-        if wanted.is_some() {
-            note(&format!(
-                "other members still have a scope for {cluster}, so the token has it too\n\
-                 hint: for a new member with that name, pass --reuse-name or its scope"
-            ));
-        }
-    }
 
     let request = CreateTokenRequest {
         cluster: cluster.to_string(),

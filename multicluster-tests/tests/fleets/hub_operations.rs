@@ -2,6 +2,7 @@
 
 mod by_hand;
 mod credentials;
+mod decisions;
 mod machines;
 mod members;
 mod messages;

@@ -1,21 +1,15 @@
 //! The two steps of a join: find a node that authenticates as the hub, then send the request over such a connection.
 
-use std::future::Future;
-use std::io;
 use std::time::Duration;
 
 use api::hub::join_client::JoinClient;
 use api::hub::{JoinRequest, JoinResponse};
 use backoff::Backoff;
-use hyper_util::rt::TokioIo;
-use parking_lot::Mutex;
 use tokio::time::Instant;
 use tonic::Status;
-use tonic::transport::Uri;
 
 use super::config::JoinConfig;
 use super::error::JoinError;
-use crate::connection::endpoint;
 use crate::error::{HubError, is_retriable};
 use crate::operator::{OperatorClientError, OperatorCredential};
 use crate::pinned::{self, HubConnection, PinnedConnectError, PinnedHub};
@@ -152,20 +146,6 @@ async fn connect(config: &JoinConfig, address: &str) -> Result<HubConnection, Jo
 }
 
 /// One gRPC call over a connection that exists already.
-fn send(
-    address: &str,
-    connection: HubConnection,
-    request: JoinRequest,
-) -> impl Future<Output = Result<JoinResponse, Status>> {
-    let once = Mutex::new(Some(connection.io));
-    let connector = tower::service_fn(move |_: Uri| {
-        let io = once.lock().take();
-        async move { io.map(TokioIo::new).ok_or_else(|| io::Error::from(io::ErrorKind::NotConnected)) }
-    });
-    let endpoint = endpoint(address);
-    async move {
-        let endpoint = endpoint.map_err(|error| Status::invalid_argument(error.to_string()))?;
-        let channel = endpoint.connect_with_connector_lazy(connector);
-        JoinClient::new(channel).join(request).await.map(tonic::Response::into_inner)
-    }
+async fn send(address: &str, connection: HubConnection, request: JoinRequest) -> Result<JoinResponse, Status> {
+    JoinClient::new(connection.into_channel(address)?).join(request).await.map(tonic::Response::into_inner)
 }

@@ -194,10 +194,8 @@ pub struct ScopeRecord {
 }
 
 impl ScopeRecord {
-    /// The time of a scope that comes from a backup. It is older than any that agents know, so they let it widen nothing.
+    /// The time of a scope that a restore by 0.6.0 has taken from a backup. It is older than any that agents know.
     pub const RESTORED_MS: u64 = 1;
-    /// The time of the empty scope that an agent applies in place of a restored one that it cannot compare with anything.
-    pub const WITHHELD_MS: u64 = 2;
 }
 
 #[cfg(test)]

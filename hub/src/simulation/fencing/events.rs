@@ -11,6 +11,7 @@ use hub_state::{Action, HistoryId};
 
 use super::caller::Caller;
 use super::installation::{Disk, Ground, Installation};
+use super::keeper;
 use super::leader::member;
 use super::world::World;
 
@@ -36,7 +37,10 @@ pub(super) enum Event {
     /// The hub runs, but no member reaches it.
     CutHub,
     ChangeLeader,
+    /// An operator sets a scope, or lets another cluster join or leave.
+    Decide,
     BackUpHub,
+    /// The hub is restored from any of its backups.
     RestoreHub,
     BackUp,
     /// An installation is lost, and its last backup is restored.
@@ -64,6 +68,8 @@ impl Event {
         Self::CutFromCaller,
         Self::CutHub,
         Self::ChangeLeader,
+        Self::Decide,
+        Self::Decide,
         Self::BackUpHub,
         Self::RestoreHub,
         Self::BackUp,
@@ -110,7 +116,8 @@ impl World {
             Event::CutFromCaller => installation.reaches_caller_from = until,
             Event::CutHub => self.hub_is_reached_from = until,
             Event::ChangeLeader => self.leader.change(until),
-            Event::BackUpHub => self.hub_backup = Some(self.leader.state.clone()),
+            Event::Decide => self.decide(),
+            Event::BackUpHub => self.hub_backups.push(self.leader.state.clone()),
             Event::RestoreHub => self.restore_hub(until),
             Event::BackUp => {
                 let surroundings = installation.surroundings.clone();
@@ -153,9 +160,24 @@ impl World {
         self.installations.push(new);
     }
 
+    /// The caller follows the hub before and after, as it does while it is connected.
+    fn decide(&mut self) {
+        if !self.is_hub_up() {
+            return;
+        }
+
+        self.keeper.follow(&mut self.leader, self.now);
+        keeper::decide(&mut self.leader, &self.dice, self.now);
+        self.keeper.follow(&mut self.leader, self.now);
+    }
+
     fn restore_hub(&mut self, elected_at: Duration) {
         // With older checkpoints, the hub could not tell which of two installations with one ID is behind.
-        let Some(backup) = self.hub_backup.clone().filter(|_| !self.has_twins()) else { return };
+        if self.has_twins() {
+            return;
+        }
+
+        let backup = self.hub_backups[self.dice.index(self.hub_backups.len())].clone();
         let history = HistoryId(u128::from(self.dice.number(0..u64::MAX)).to_be_bytes());
         self.leader.restore(backup, history, elected_at);
     }

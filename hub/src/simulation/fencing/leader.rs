@@ -1,12 +1,11 @@
 //! The hub, as its leader decides. Every command is committed at once.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use api::hub::{InstanceClaim, RenewLeaseResponse};
 use hub_state::{
-    Action, ClaimDecision, ClaimTime, Command, FactContent, FeatureLevel, HistoryId, Instances, Join, LeaseClock,
-    NewToken, SignedFact, Standing, State, Statement,
+    Action, ClaimDecision, ClaimTime, Command, FactContent, FeatureLevel, Grants, HistoryId, Instances, Join,
+    LeaseClock, NewToken, SignedFact, Standing, State, Statement,
 };
 use mesh::model::ClusterName;
 
@@ -47,33 +46,35 @@ impl Leader {
         let raise = Action::RaiseFeatureLevel { level: FeatureLevel::LATEST, history_id: HistoryId([1; 16]) };
         leader.commit(raise, Duration::ZERO);
 
-        for cluster in [member(), caller()] {
-            let id = cluster.to_string();
-            let trust_domain: mesh::model::TrustDomain = format!("{cluster}.demo").parse().unwrap();
-            let token = NewToken {
-                id: id.clone(),
-                secret_sha256: [1; 32],
-                cluster: cluster.clone(),
-                trust_domain: trust_domain.clone(),
-                expires_at_ms: u64::MAX,
-            };
-            let statement = Statement::Bundle { trust_domain: trust_domain.clone() };
-            let content = FactContent { cluster: cluster.clone(), serial: 1, statement };
-            let join = Join {
-                token_id: id.clone(),
-                secret_sha256: [1; 32],
-                cluster,
-                trust_domain,
-                request_id: id,
-                key_fingerprint: [2; 32],
-                bundle: SignedFact { bytes: vec![3], content },
-            };
-
-            leader.commit(Action::CreateToken(token), Duration::ZERO);
-            leader.commit(Action::Join(join), Duration::ZERO);
-        }
-
+        leader.join(caller(), Duration::ZERO);
         leader
+    }
+
+    /// Admits a cluster with a token.
+    pub(super) fn join(&mut self, cluster: ClusterName, now: Duration) {
+        let id = format!("{cluster}-{}", self.state.revision());
+        let trust_domain: mesh::model::TrustDomain = format!("{cluster}.demo").parse().unwrap();
+        let token = NewToken {
+            id: id.clone(),
+            secret_sha256: [1; 32],
+            cluster: cluster.clone(),
+            trust_domain: trust_domain.clone(),
+            expires_at_ms: u64::MAX,
+        };
+        let statement = Statement::Bundle { trust_domain: trust_domain.clone() };
+        let content = FactContent { cluster: cluster.clone(), serial: 1, statement };
+        let join = Join {
+            token_id: id.clone(),
+            secret_sha256: [1; 32],
+            cluster,
+            trust_domain,
+            request_id: id,
+            key_fingerprint: [2; 32],
+            bundle: SignedFact { bytes: vec![3], content },
+        };
+
+        self.commit(Action::CreateToken(token), now);
+        self.commit(Action::Join(join), now);
     }
 
     pub(super) fn instances(&self) -> Instances {
@@ -97,7 +98,7 @@ impl Leader {
 
     pub(super) fn restore(&mut self, backup: State, history: HistoryId, elected_at: Duration) {
         self.lost_epoch = self.lost_epoch.max(self.instances().holder_epoch);
-        self.state = backup.restored(history, self.unix_ms(elected_at), "operator", &BTreeMap::new());
+        self.state = backup.restored(history, self.unix_ms(elected_at), "operator", Some(Grants::OnceConfirmed));
         self.change(elected_at);
     }
 

@@ -14,6 +14,7 @@ use mesh::transport::Greeting;
 use super::caller::Caller;
 use super::events::Backup;
 use super::installation::{Disk, Ground, Installation};
+use super::keeper::Keeper;
 use super::leader::{LEASE, Leader, caller, member};
 use crate::simulation::dice::Dice;
 
@@ -38,7 +39,9 @@ pub(super) struct World {
     pub(super) caller: Caller,
     pub(super) installations: Vec<Installation>,
     pub(super) backup: Option<Backup>,
-    pub(super) hub_backup: Option<State>,
+    /// All backups of the hub. The first is older than the member's join.
+    pub(super) hub_backups: Vec<State>,
+    pub(super) keeper: Keeper,
     pub(super) has_had_copies: bool,
     delayed_claims: Vec<(Duration, InstanceClaim)>,
     writer: Option<Writer>,
@@ -49,15 +52,20 @@ pub(super) struct World {
 impl World {
     pub(super) fn new(ground: Ground, dice: Dice) -> Self {
         let start = Instant::now();
+        let mut leader = Leader::new();
+        let hub_backups = vec![leader.state.clone()];
+        leader.join(member(), Duration::ZERO);
+
         Self {
             start,
             now: Duration::ZERO,
-            leader: Leader::new(),
+            keeper: Keeper::new(&leader.state),
+            leader,
             hub_is_reached_from: Duration::ZERO,
             caller: Caller::new(start),
             installations: vec![Installation::new(ground, None, Disk::default(), &dice)],
             backup: None,
-            hub_backup: None,
+            hub_backups,
             has_had_copies: false,
             delayed_claims: Vec::new(),
             writer: None,
@@ -68,6 +76,11 @@ impl World {
 
     pub(super) fn is_hub_up(&self) -> bool {
         self.now >= self.leader.elected_at.max(self.hub_is_reached_from)
+    }
+
+    /// A restored hub rejects the member until its join has come back.
+    fn is_hub_open(&self) -> bool {
+        self.is_hub_up() && self.leader.state.cluster(&member()).is_some()
     }
 
     pub(super) fn has_twins(&self) -> bool {
@@ -169,13 +182,14 @@ impl World {
     /// Delivers the delayed claims and the caller's report, and ends leases.
     fn step_hub(&mut self) {
         let due = Vec::from_iter(self.delayed_claims.extract_if(.., |(at, _)| *at <= self.now));
-        if self.is_hub_up() {
+        if self.is_hub_open() {
             for (_, claim) in due {
                 self.leader.answer(member(), claim, self.now);
             }
         }
 
         if self.is_hub_up() && self.is_every(Duration::from_secs(3)) {
+            self.keeper.follow(&mut self.leader, self.now);
             self.report_reach();
         }
         if self.now >= self.leader.elected_at && self.is_every(Duration::from_secs(1)) {
@@ -196,7 +210,7 @@ impl World {
     }
 
     fn claim(&mut self, index: usize) {
-        let is_reached = self.is_hub_up() && self.now >= self.installations[index].reaches_hub_from;
+        let is_reached = self.is_hub_open() && self.now >= self.installations[index].reaches_hub_from;
         let installation = &mut self.installations[index];
         let number = installation.number;
 
@@ -228,7 +242,7 @@ impl World {
         let installation = &self.installations[index];
         // An agent gets the client for its writes with the first answer.
         let mut writers = installation.running_agents().filter(|it| it.is_answered && it.own.may_publish());
-        let is_accepted = self.is_hub_up()
+        let is_accepted = self.is_hub_open()
             && self.now >= installation.reaches_hub_from
             && writers.any(|it| self.leader.state.check_publisher(&member(), &it.own.instance.id).is_ok());
 

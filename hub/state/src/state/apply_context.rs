@@ -54,6 +54,16 @@ impl<'a> ApplyContext<'a> {
         self.state.meta.revision
     }
 
+    /// The resources that the command has touched so far, each with its value from before.
+    pub(super) fn touched_resources(&self) -> impl Iterator<Item = (&Key, Option<&Value>)> {
+        self.resources.iter().map(|(key, before)| (key, before.as_ref().map(|it| &it.value)))
+    }
+
+    /// The records that the command has touched so far.
+    pub(super) fn touched_records(&self) -> impl Iterator<Item = &RecordKey> {
+        self.records.keys()
+    }
+
     /// Puts a resource.
     pub(super) fn put(&mut self, key: Key, value: Value) {
         let resource = Resource { revision: self.revision(), value };

@@ -142,23 +142,33 @@ pub(super) fn revoke(
     roots: &[String],
     now_ms: u64,
 ) -> Result<CommandEffect, Refusal> {
-    let record = match context.state().credential(name) {
-        Some(credential) => Record::Credential(Credential { revoked: true, ..credential.clone() }),
-        None if name.as_str() == SHARED_CREDENTIAL => Record::SharedCredentialRevoked,
+    let is_revoked = match context.state().credential(name) {
+        Some(credential) => credential.revoked,
+        None if name.as_str() == SHARED_CREDENTIAL => context.state().is_shared_credential_revoked(),
         None => return Err(Refusal::CredentialUnknown { name: name.clone() }),
     };
-    if context.state().records.get(&record.key()) == Some(&record) {
+    if is_revoked {
         return Ok(CommandEffect::Replayed(context.revision() - 1));
     }
     // Once all administrators have expired, the root's holder must still be able to revoke other credentials.
     let had_administrator = context.state().has_administrator(now_ms, roots);
-    context.put_record(record);
-    sites::delete_tokens(context, name);
-    delete_withdrawn_tokens(context);
+    end(context, name);
     if had_administrator && !context.state().has_administrator(now_ms, roots) {
         return Err(Refusal::LastAdministrator { name: name.clone() });
     }
     Ok(CommandEffect::Changed(format!("revoke credential {name}")))
+}
+
+/// Marks a known credential as revoked, and deletes the tokens that end with it.
+pub(super) fn end(context: &mut ApplyContext<'_>, name: &CredentialName) {
+    let record = match context.state().credential(name) {
+        Some(credential) => Record::Credential(Credential { revoked: true, ..credential.clone() }),
+        None => Record::SharedCredentialRevoked,
+    };
+
+    context.put_record(record);
+    sites::delete_tokens(context, name);
+    delete_withdrawn_tokens(context);
 }
 
 /// Below feature level 6 the tokens stay, as on a node of the previous release, and [`State::check_token_creator`]

@@ -1,6 +1,6 @@
 //! Clusters that left. Exports and policies of others still name them, so their names and trust domains stay reserved.
 
-use mesh::model::ClusterName;
+use mesh::model::{ClusterName, TrustDomain};
 
 use super::apply_context::ApplyContext;
 use super::serials;
@@ -67,22 +67,37 @@ pub(super) fn remove(context: &mut ApplyContext<'_>, cluster: &ClusterName) {
     if context.state().is_versioned()
         && let Some(record) = context.state().cluster(cluster).cloned()
     {
-        let bundle = context.state().bundle(cluster).cloned();
-        let departure = Departure { cluster: cluster.clone(), trust_domain: record.trust_domain.clone() };
-        context.put_record(Record::FormerTrustDomain { trust_domain: record.trust_domain.clone() });
-        context.put_record(Record::FormerMember { cluster: cluster.clone(), record, bundle });
+        reserve(context, cluster, &record);
         if let Some(scope) = context.state().scope_of_name(cluster).cloned() {
             context.put_record(Record::FormerScope { cluster: cluster.clone(), scope });
         }
         context.delete_record(RecordKey::Checkpoints(cluster.clone()));
         context.delete_record(RecordKey::Quota(cluster.clone()));
+        context.delete_record(RecordKey::OrphanedSite(cluster.clone()));
         serials::forget(context, |key| key.cluster() == Some(cluster));
-        note_departures(context, vec![departure]);
     }
     let owned = key_range::of_cluster(&context.state().resources, cluster);
     for key in owned.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
         context.delete(key);
     }
+}
+
+/// Reserves the name and the trust domain of a cluster that leaves or has left.
+pub(super) fn reserve(context: &mut ApplyContext<'_>, cluster: &ClusterName, record: &ClusterRecord) {
+    let known = context.state().known_cluster(cluster).filter(|it| it.record == record);
+    let bundle = known.and_then(|it| it.bundle).cloned();
+    let departure = Departure { cluster: cluster.clone(), trust_domain: record.trust_domain.clone() };
+
+    context.put_record(Record::FormerTrustDomain { trust_domain: record.trust_domain.clone() });
+    context.put_record(Record::FormerMember { cluster: cluster.clone(), record: record.clone(), bundle });
+    note_departures(context, vec![departure]);
+}
+
+/// Ends the reservations of a cluster that a restored hub readmits.
+pub(super) fn release(context: &mut ApplyContext<'_>, cluster: &ClusterName, trust_domain: &TrustDomain) {
+    context.delete_record(RecordKey::FormerMember(cluster.clone()));
+    context.delete_record(RecordKey::FormerScope(cluster.clone()));
+    context.delete_record(RecordKey::FormerTrustDomain(trust_domain.clone()));
 }
 
 /// Builds the list of departures from the members that left before the hub recorded departures. They are ordered by the
@@ -119,7 +134,8 @@ fn note_departures(context: &mut ApplyContext<'_>, new: Vec<Departure>) {
     let kept = departures.split_off(departures.len().saturating_sub(FORMER_MEMBERS_KEPT));
 
     for Departure { cluster, trust_domain } in departures {
-        if kept.iter().all(|it| it.cluster != cluster) {
+        // A join entry would readmit a removed cluster whose name is forgotten.
+        if kept.iter().all(|it| it.cluster != cluster) && context.state().join_entry(&cluster).is_none() {
             context.delete_record(RecordKey::FormerMember(cluster.clone()));
             context.delete_record(RecordKey::FormerScope(cluster));
         }

@@ -43,6 +43,14 @@ pub(super) fn claim(
     Ok(CommandEffect::Changed(format!("instance {id} ({description}) of cluster {cluster} {result}")))
 }
 
+/// Gives the name of a readmitted member to a placeholder. Its real holder takes over by showing its holder epoch, and
+/// any other instance waits as it would for a known holder.
+pub(super) fn await_holder(context: &mut ApplyContext<'_>, cluster: &ClusterName) {
+    let unknown = Instance { id: "unknown".to_owned(), description: "the holder from before the restore".to_owned() };
+    // The caller has just admitted the member.
+    let _ = context.change_details(cluster, |details| details.instances.holder = Some(unknown));
+}
+
 pub(super) fn note_stopped(
     context: &mut ApplyContext<'_>,
     cluster: &ClusterName,

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use mesh::model::ClusterName;
+
 use super::apply_context::{ApplyContext, CommandEffect};
 use super::tokens::check_not_reserved;
 use super::{former_members, quotas, scopes, serials};
@@ -10,7 +12,7 @@ use crate::key::Key;
 use crate::lease::LeaseRecord;
 use crate::quota::{ClusterQuota, Usage};
 use crate::refusal::Refusal;
-use crate::resource::{ClusterRecord, Statement, Value};
+use crate::resource::{ClusterRecord, SignedFact, Statement, Value};
 use crate::state::State;
 use crate::token::{PresentedToken, Token, TokenUse};
 
@@ -41,7 +43,12 @@ pub(super) fn apply(context: &mut ApplyContext<'_>, join: &Join, now_ms: u64) ->
     }
     scopes::check_join(context.state(), join)?;
     context.put_token(&join.token_id, Token { used_by: Some(used_by(context, join)), ..token });
-    admit(context, join, now_ms);
+    let record = ClusterRecord {
+        trust_domain: join.trust_domain.clone(),
+        joined_at_ms: now_ms,
+        key_fingerprint: join.key_fingerprint,
+    };
+    admit(context, &join.cluster, record, &join.bundle, now_ms);
     let scope = scopes::apply_join(context, join, now_ms)?.map(|it| format!(", scope: {it}")).unwrap_or_default();
     Ok(CommandEffect::Changed(format!("join cluster {} ({}){scope}", join.cluster, join.trust_domain)))
 }
@@ -127,17 +134,19 @@ fn used_by(context: &ApplyContext<'_>, join: &Join) -> TokenUse {
     }
 }
 
-fn admit(context: &mut ApplyContext<'_>, join: &Join, now_ms: u64) {
-    let key = Key::Cluster(join.cluster.clone());
-    let new = ClusterRecord {
-        trust_domain: join.trust_domain.clone(),
-        joined_at_ms: now_ms,
-        key_fingerprint: join.key_fingerprint,
-    };
-    let value = context.state().resources.get(&key).map_or(Value::Cluster(new), |known| known.value.clone());
+/// Stores a member with its bundle and a lease. A member that joins again keeps its record.
+pub(super) fn admit(
+    context: &mut ApplyContext<'_>,
+    cluster: &ClusterName,
+    record: ClusterRecord,
+    bundle: &SignedFact,
+    now_ms: u64,
+) {
+    let key = Key::Cluster(cluster.clone());
+    let value = context.state().resources.get(&key).map_or(Value::Cluster(record), |known| known.value.clone());
     context.put(key, value);
-    context.put(Key::Bundle(join.cluster.clone()), Value::Signed(Arc::new(join.bundle.clone())));
-    let lease = Key::Lease(join.cluster.clone());
+    context.put(Key::Bundle(cluster.clone()), Value::Signed(Arc::new(bundle.clone())));
+    let lease = Key::Lease(cluster.clone());
     if !context.state().resources.contains_key(&lease) {
         context.put(lease, Value::Lease(LeaseRecord { live: true, changed_at_ms: now_ms, epoch: 1 }));
     }

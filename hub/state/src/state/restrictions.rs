@@ -1,7 +1,6 @@
-//! Notices that a backup has all rights for a member that was restricted afterwards (ADR 43).
+//! The count of restrictions, by which a restored hub of 0.6.0 notices that its backup lacks a scope.
 //!
-//! Only the member's peers have seen that scope. But every agent learns how many members were restricted, and shows its
-//! count to a restored hub before it gets any data.
+//! Nothing here reads the count. It is kept because all nodes must apply the log alike, and a hub can be downgraded.
 
 use mesh::model::{ClusterName, Scope, ScopeRecord};
 
@@ -14,28 +13,10 @@ use crate::state::State;
 /// No member can raise the count so far that it stops growing.
 const REPORTED_MAX: u64 = u32::MAX as u64;
 
-/// What follows from the count that a member has from an earlier history.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum RestrictionCheck {
-    /// The hub lacks nothing that could give a member rights.
-    Complete,
-    /// [`crate::Action::DoubtScopes`] must come first.
-    Lost,
-    /// The hub cannot act on the count, and must not send this member any data.
-    Unconfirmed,
-}
-
 /// Counts members that had all rights until now.
 pub(super) fn count(context: &mut ApplyContext<'_>, members: u64) {
     let (count, inherited) = context.state().restrictions();
     context.put_record(Record::Restrictions { count: count.saturating_add(members), inherited });
-}
-
-/// Begins a new history.
-pub(super) fn inherit(context: &mut ApplyContext<'_>) {
-    if let (count @ 1.., _) = context.state().restrictions() {
-        context.put_record(Record::Restrictions { count, inherited: count });
-    }
 }
 
 /// Treats each member without a scope as one whose scope comes from a backup, so that it gains no peer.
@@ -54,27 +35,6 @@ pub(super) fn doubt(context: &mut ApplyContext<'_>, reported: u64) -> Result<Com
 }
 
 impl State {
-    /// How often a member with all rights has been restricted.
-    pub fn restriction_count(&self) -> u64 {
-        self.restrictions().0
-    }
-
-    /// Compares a member's count, and the history in which it has learned that count, with this state.
-    pub fn check_restrictions(&self, member: &ClusterName, history_id: &[u8], count: u64) -> RestrictionCheck {
-        let is_earlier = self.is_restored() && self.history_id().is_some_and(|own| own.0 != history_id);
-        if !is_earlier || count.min(REPORTED_MAX) <= self.restrictions().1 {
-            return RestrictionCheck::Complete;
-        }
-        // A restricted member could lie, to keep others from gaining peers.
-        if !self.is_restricted(member) && self.feature_level() >= crate::FeatureLevel::MEMBER_CONTROLS {
-            return RestrictionCheck::Lost;
-        }
-        match self.members_without_scope().next() {
-            Some(_) => RestrictionCheck::Unconfirmed,
-            None => RestrictionCheck::Complete,
-        }
-    }
-
     /// Whether the scope of a member, or of a cluster that has left, forbids anything.
     pub(super) fn is_restricted(&self, cluster: &ClusterName) -> bool {
         self.scope_of_name(cluster).is_some_and(|it| it.scope.restricts())

@@ -1,42 +1,25 @@
 //! Giving members their scopes (ADR 43).
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use mesh::CollectTree as _;
 use mesh::model::{ClusterName, CredentialName, Scope, ScopeRecord};
 
 use super::apply_context::{ApplyContext, CommandEffect};
 use super::{restrictions, serials};
 use crate::command::Join;
-use crate::key::{Key, Kind};
+use crate::key::Key;
 use crate::key_range;
 use crate::record::{Record, RecordKey};
 use crate::refusal::Refusal;
 use crate::state::State;
 
-/// Any scope may have been narrowed since the backup, beyond the `narrowed` ones that are known.
-pub(super) fn mark_restored(context: &mut ApplyContext<'_>, narrowed: &BTreeMap<ClusterName, Scope>) {
-    let first = narrowed.keys().filter(|name| context.state().has_all_rights(name)).count();
-    if first > 0 {
-        restrictions::count(context, first as u64);
+/// Stores the scope of a member, or of a name that has none now.
+pub(super) fn put(context: &mut ApplyContext<'_>, cluster: &ClusterName, scope: ScopeRecord) {
+    if context.state().scope_of_name(cluster) == Some(&scope) {
+        return;
     }
-    let state = context.state();
-    let members = state.of_kind(Kind::Cluster).filter_map(|(key, _)| key.cluster());
-    let former = state.records.values().filter_map(|record| match record {
-        Record::FormerScope { cluster, .. } => Some(cluster),
-        _ => None,
-    });
-    // A member that has joined after the backup gets its scope when it joins again.
-    let names: BTreeSet<&ClusterName> = members.chain(former).chain(narrowed.keys()).collect_tree();
-    let scoped = names.into_iter().filter_map(|name| {
-        let scope = narrowed.get(name).or(state.scope_of_name(name).map(|it| &it.scope))?;
-        Some((name.clone(), ScopeRecord { scope: scope.clone(), set_at_ms: ScopeRecord::RESTORED_MS }))
-    });
-    for (cluster, scope) in Vec::from_iter(scoped) {
-        let is_member = replace(context, &cluster, scope.clone()).is_ok();
-        if !is_member {
-            context.put_record(Record::FormerScope { cluster, scope });
-        }
+
+    let is_member = replace(context, cluster, scope.clone()).is_ok();
+    if !is_member {
+        context.put_record(Record::FormerScope { cluster: cluster.clone(), scope });
     }
 }
 
@@ -173,27 +156,6 @@ impl State {
                 options = last.as_options()
             ),
         })
-    }
-
-    /// Returns the scopes that are narrower than in this backup, given the scopes that agents have in effect. A name
-    /// that the backup lacks counts as unrestricted in it.
-    pub fn scopes_narrowed_by(&self, in_effect: &[(ClusterName, ScopeRecord)]) -> BTreeMap<ClusterName, Scope> {
-        let mut narrowed = BTreeMap::new();
-        for (cluster, record) in in_effect {
-            let stored = self.scope_of_name(cluster);
-            let is_newer = match record.set_at_ms {
-                // An earlier restore may have narrowed it.
-                ScopeRecord::RESTORED_MS => true,
-                ScopeRecord::WITHHELD_MS => false,
-                time => stored.is_none_or(|it| it.set_at_ms < time),
-            };
-            let scope =
-                narrowed.get(cluster).or(stored.map(|it| &it.scope)).cloned().unwrap_or_else(Scope::unrestricted);
-            if is_newer && scope.excess_over(&record.scope).is_some() {
-                narrowed.insert(cluster.clone(), scope.intersection(&record.scope));
-            }
-        }
-        narrowed
     }
 
     /// Whether a name belongs to a member or a former member that has no restriction.

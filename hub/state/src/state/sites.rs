@@ -4,19 +4,36 @@ use mesh::model::{ClusterName, CredentialName, Scope};
 
 use super::apply_context::ApplyContext;
 use super::names;
+use crate::decision::Admission;
+use crate::feature_level::FeatureLevel;
 use crate::record::{Record, RecordKey};
 use crate::refusal::Refusal;
 use crate::requests::NewToken;
 use crate::sites::SiteLimits;
 use crate::state::State;
+use crate::tagged::Tagged;
 
 /// Deletes the site limits and the admitted names of a credential. Called when the credential's name is reused, or when
 /// the credential is forgotten.
 pub(super) fn forget(context: &mut ApplyContext<'_>, credential: &CredentialName) {
     for site in Vec::from_iter(context.state().sites_of(credential).cloned()) {
+        if context.state().feature_level() >= FeatureLevel::TAGGED && context.state().cluster(&site).is_some() {
+            context.put_record(Record::OrphanedSite(Tagged(site.clone())));
+        }
         context.delete_record(RecordKey::Site(credential.clone(), site));
     }
     context.delete_record(RecordKey::SiteLimits(credential.clone()));
+}
+
+/// Records again who has admitted a member that returns after a restore.
+pub(super) fn readmit(context: &mut ApplyContext<'_>, site: &ClusterName, admission: &Admission) {
+    match admission {
+        Admission::Operator => {}
+        Admission::Site(Some(credential)) if context.state().site_limits(credential).is_some() => {
+            context.put_record(Record::Site { credential: credential.clone(), site: site.clone() });
+        }
+        Admission::Site(_) => context.put_record(Record::OrphanedSite(Tagged(site.clone()))),
+    }
 }
 
 /// Counts the site of a new token against the limit of the site credential that created it. Earlier unused tokens of
@@ -70,6 +87,25 @@ impl State {
             RecordKey::Site(owner, site) if owner == credential => Some(site),
             _ => None,
         })
+    }
+
+    /// Whether a site credential has admitted a member, even if the hub no longer has that credential.
+    pub fn is_site(&self, cluster: &ClusterName) -> bool {
+        self.admission(cluster) != Admission::Operator
+    }
+
+    pub(super) fn admission(&self, cluster: &ClusterName) -> Admission {
+        let following = self.records.range(RecordKey::Departures..).map(|(key, _)| key);
+        let mut credentials = following.skip_while(|key| **key == RecordKey::Departures).map_while(|key| match key {
+            RecordKey::SiteLimits(credential) => Some(credential),
+            _ => None,
+        });
+
+        match credentials.find(|credential| self.has_site(credential, cluster)) {
+            Some(credential) => Admission::Site(Some(credential.clone())),
+            None if self.records.contains_key(&RecordKey::OrphanedSite(cluster.clone())) => Admission::Site(None),
+            None => Admission::Operator,
+        }
     }
 
     fn has_site(&self, credential: &CredentialName, site: &ClusterName) -> bool {

@@ -48,6 +48,7 @@ pub(super) async fn run(context: &Context, options: Recover) -> Result<u8> {
         return Err(has_no_node(&options.on));
     }
     platform.files().check_root()?;
+    restore::check_version(&platform, options.later)?;
 
     let path = places.home.path().join(STATE_FILE);
     if let Ok(status) = confirmed {
@@ -68,7 +69,7 @@ pub(super) async fn run(context: &Context, options: Recover) -> Result<u8> {
 
     files::write_private(&path, &file)?;
     cluster.stop().await?;
-    let code = Box::pin(restore::start(context, &mut platform, state, nodes, timeout)).await?;
+    let code = Box::pin(restore::start(context, &mut platform, state, nodes, options.later, timeout)).await?;
     std::fs::remove_file(&path).with_context(|| format!("cannot delete {}", path.display()))?;
 
     note("the old nodes stop when they return; `hubctl check` says how to remove or reuse them");
@@ -97,8 +98,8 @@ fn what_may_be_lost(Backup { metadata, state, .. }: &Backup) -> String {
     });
     format!(
         "at {}, the surviving nodes had revision {}{}\n\
-         warning: later changes are lost, if the other nodes have accepted any: joins, leaves, evictions, drains, scopes, \
-         quotas, tokens and credentials. Agents publish their exports again",
+         warning: later drains, quotas, join entries, tokens and new credentials are lost, if the other nodes have accepted \
+         any. Members bring back joins, removals, scopes, revocations and their exports",
         backup::date(metadata.created_at_ms),
         state.revision(),
         last.unwrap_or_default()

@@ -1,21 +1,17 @@
 //! `hubctl hub restore`. The new history is made here, once, so that all nodes begin from the same bytes.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use hint::Hint;
 use hub_client::{Code, HubError, Member};
 use hub_state::backup::{Backup, Metadata, Source};
-use hub_state::{HistoryId, SHARED_CREDENTIAL};
+use hub_state::{FeatureLevel, Grants, HistoryId};
 use mesh::CollectTree as _;
-use mesh::model::{ClusterName, MeshId, Scope, SpiffeId};
+use mesh::model::{MeshId, SpiffeId};
 
 use super::{backup, members};
-use crate::cli::{NodeAddress, Restore};
-use crate::commands::mesh::reachability::observe;
-use crate::commands::mesh::standing::{Standing, joined};
-use crate::commands::scope;
+use crate::cli::{LaterDecisions, NodeAddress, Restore};
 use crate::context::Context;
 use crate::hub_nodes::admin::{Admin, api_addresses, save_addresses};
 use crate::hub_nodes::membership::{Membership, Nodes, voters};
@@ -40,6 +36,7 @@ pub(super) async fn run(context: &Context, options: Restore) -> Result<u8> {
         }
     };
     platform.files().check_root()?;
+    check_version(&platform, options.later)?;
     check_stopped(context, &places, &platform).await?;
 
     let has_data = matches!(&platform, Platform::Kubernetes(cluster) if !cluster.planned().is_empty());
@@ -54,7 +51,7 @@ pub(super) async fn run(context: &Context, options: Restore) -> Result<u8> {
         true => former_nodes(&platform, &backup, options.voters).await?,
         false => named_nodes(&platform, options.members)?,
     };
-    start(context, &mut platform, backup, nodes, timeout).await
+    start(context, &mut platform, backup, nodes, options.later, timeout).await
 }
 
 /// Fails unless the backup is of this hub. Two hubs can have the same mesh ID, so their roots are compared too.
@@ -81,17 +78,36 @@ fn check_origin(backup: &Backup, mesh_id: &MeshId, hub: &Identity) -> Result<()>
     Ok(())
 }
 
+/// Fails if the installed image is known to be of the previous release, which cannot run feature level 6.
+pub(super) fn check_version(platform: &Platform, later: LaterDecisions) -> Result<()> {
+    let Platform::Kubernetes(cluster) = platform else { return Ok(()) };
+    let image = &cluster.installation().image;
+    if later.keep_feature_level || !image.ends_with(&format!(":{}", mesh::VERSION_MIN)) {
+        return Ok(());
+    }
+
+    Err(Hint::error(
+        format!("the hub's image is {image}, which cannot take later decisions back"),
+        "pass --keep-feature-level, and then repeat every later removal, scope and revocation",
+    ))
+}
+
 /// Starts a new history from the backup on stopped nodes, and tells the operator which changes to repeat.
 pub(super) async fn start(
     context: &Context,
     platform: &mut Platform,
     backup: Backup,
     nodes: Nodes,
+    later: LaterDecisions,
     timeout: Duration,
 ) -> Result<u8> {
     let operator = context.operator()?;
-    let narrowed = Box::pin(scope::restore::narrowed(context, &backup, backup::clusters(&backup.state))).await?;
-    let restored = new_history(backup, nodes.clone(), &operator.id()?, &narrowed)?;
+    let grants = match later {
+        LaterDecisions { keep_feature_level: true, .. } if backup.state.feature_level() < FeatureLevel::TAGGED => None,
+        LaterDecisions { decline_joins: true, .. } => Some(Grants::Declined),
+        _ => Some(Grants::OnceConfirmed),
+    };
+    let restored = new_history(backup, nodes.clone(), &operator.id()?, grants)?;
     platform.restore(&nodes, &restored.encode(identity::sha256)).await?;
     save_addresses(&context.operator_file()?, &nodes)?;
 
@@ -115,29 +131,16 @@ pub(super) async fn start(
             api_addresses(&nodes).join(",")
         ));
     }
-    note(&format!("the clusters of the restored hub: {}", backup::clusters(&restored.state).join(", ")));
-    note(
-        "repeat any changes made since the backup: joins, leaves, evictions, drains, scopes, quotas and token revocations",
-    );
-    warn_about_credentials(&restored);
-    Box::pin(warn_about_clusters(context, &restored)).await;
-    members::print(context, &nodes)
-}
-
-/// Names the clusters that joined or were revoked after the backup, as far as they can be queried from here.
-async fn warn_about_clusters(context: &Context, restored: &Backup) {
-    let Ok(installation) = context.readable_clusters().await else { return };
-    let (mut clusters, mesh_id) = (installation.clusters, restored.metadata.mesh_id.as_str());
-    clusters.retain(|cluster| cluster.mesh_id == mesh_id);
-    let standing = Standing {
-        members: Some(backup::clusters(&restored.state)),
-        joined: joined(&clusters, mesh_id),
-        observations: observe(&clusters).await,
-    };
-    let names: BTreeSet<&String> = standing.members.iter().flatten().chain(&standing.joined).collect_tree();
-    for problem in names.into_iter().filter_map(|name| standing.problem(name)) {
-        note(&format!("warning: {problem}"));
+    note(&format!("the clusters in the backup: {}", backup::clusters(&restored.state).join(", ")));
+    if grants.is_some() {
+        note(
+            "members bring back later joins, removals, scopes and revocations when they reconnect; `hubctl hub decisions` \
+             lists them\nrepeat any other change since the backup: drains, quotas, join entries, new credentials and tokens",
+        );
+    } else {
+        note("warning: repeat every change since the backup at once, above all removals, scopes and revocations");
     }
+    members::print(context, &nodes)
 }
 
 /// Two hubs with one root would each have a part of the agents.
@@ -166,16 +169,6 @@ fn running_node(survey: &Survey) -> Option<String> {
     }
     let (address, _) = survey.0.iter().find(|(_, answer)| answer.as_ref().is_err_and(HubError::is_from_node))?;
     Some(format!("a node is still running at {address}"))
-}
-
-/// The backup knows of no later revocation.
-fn warn_about_credentials(Backup { state, metadata, .. }: &Backup) {
-    let named = state.credentials().filter(|it| !it.revoked && it.issued.expires_at_ms > metadata.created_at_ms);
-    let shared = (!state.is_shared_credential_revoked()).then_some(SHARED_CREDENTIAL);
-    let names: Vec<&str> = shared.into_iter().chain(named.map(|it| it.issued.name.as_str())).collect();
-    if !names.is_empty() {
-        note(&format!("repeat any revocation since the backup of these credentials: {}", names.join(", ")));
-    }
 }
 
 /// Voters where the hub was, which is where the agents look for it.
@@ -216,12 +209,12 @@ fn new_history(
     Backup { metadata, state, .. }: Backup,
     nodes: Nodes,
     actor: &SpiffeId,
-    narrowed: &BTreeMap<ClusterName, Scope>,
+    grants: Option<Grants>,
 ) -> Result<Backup> {
     let nodes = nodes.into_iter().map(|(id, node)| (id, node.into())).collect_tree();
     let now_ms = identity::now_ms();
     Ok(Backup {
-        state: state.restored(HistoryId(identity::random()?), now_ms, actor.to_string(), narrowed),
+        state: state.restored(HistoryId(identity::random()?), now_ms, actor.to_string(), grants),
         metadata: Metadata { created_at_ms: now_ms, source: Source::Restored, nodes, ..metadata },
         // Nodes of the previous release read only the format without them.
         hub_roots: Vec::new(),

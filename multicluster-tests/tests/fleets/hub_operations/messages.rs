@@ -2,7 +2,6 @@
 
 use multicluster_tests::{SMALL, Scenario, eventually, step};
 
-use super::restore::join;
 use super::support::{EXPORT, SECRET, WITHIN, assert_says, column, json};
 
 /// Waits until the output of a command has a text, and the command has this outcome. Returns the output.
@@ -16,32 +15,13 @@ async fn until_says(scenario: &Scenario, command: &str, succeeds: bool, text: &s
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_restore_shows_who_was_revoked_and_who_joined_after_the_backup() {
+async fn check_names_a_revoked_member_and_a_running_cluster_that_is_none() {
     let scenario = &Scenario::up(SMALL).await;
-    let file = scenario.path().join("hub.backup").display().to_string();
-    json(scenario, &format!("hub backup {file}")).await;
-    join(scenario, "late").await;
-    scenario.ok(&["trust", "revoke", "west"]).await;
-    scenario.ok(&["fleet", "kill", "hub-1"]).await;
-    let restored = scenario.hubctl(&["hub", "restore", &file]).await;
-    let notes = String::from_utf8_lossy(&restored.stderr);
-    assert!(restored.status.success() && notes.contains("west is revoked by east"), "{notes}");
+    scenario.ok(&["trust", "revoke", "west", "--keep-member"]).await;
 
-    step("the revoked cluster is a member again");
     until_says(scenario, "clusters", true, "revoked by east").await;
     let checked = until_says(scenario, "check", true, "west is revoked by east, but is a member").await;
     assert!(!checked.contains("no gateway is known"), "{checked}");
-
-    step("the hub does not know the later cluster");
-    let late = hub_client::member_client(&scenario.path().join("late")).unwrap();
-    let impatient = late.clone().with_deadline(std::time::Duration::from_secs(1));
-    eventually("the cluster is told to join again", WITHIN, async || {
-        let error = impatient.renew_lease().await.unwrap_err().to_string();
-        if error.contains("not a member") && error.contains("join it again") { Ok(()) } else { Err(error) }
-    })
-    .await;
-    join(scenario, "late").await;
-    late.with_deadline(WITHIN).renew_lease().await.unwrap();
 
     step("a running cluster is neither revoked nor a member");
     scenario.ok(&["trust", "revoke", "west"]).await;

@@ -1,6 +1,7 @@
 //! The hub of a fleet is lost and comes back from a backup.
 
 use std::os::unix::fs::PermissionsExt as _;
+use std::path::Path;
 
 use api::hub::BackupRequest;
 use fleet::load::summarize;
@@ -28,6 +29,7 @@ async fn running_agents_fill_a_restored_hub_and_no_request_fails() {
     until_secret_answers(&scenario, 200).await;
     scenario.ok(&["cluster", "leave", "leaves"]).await;
     join(&scenario, "joins").await;
+    until_kept(&scenario.fleet.layout.agent("east"), last_decision(&scenario).await).await;
     let loads = [load(&scenario, REVIEWS, 10).await, load(&scenario, SECRET, 10).await];
 
     step("everything is lost");
@@ -46,7 +48,7 @@ async fn running_agents_fill_a_restored_hub_and_no_request_fails() {
     })
     .await;
     assert_ne!(json(&scenario, "hub status").await[0]["historyId"], backup["historyId"]);
-    repeat_joins_and_leaves(&scenario).await;
+    until_members_are(&scenario, "east joins west").await;
     for (service, load) in [REVIEWS, SECRET].into_iter().zip(loads) {
         let summary = summarize(&load.stop().await.unwrap());
         assert!(summary.requests > 0 && summary.failed == 0, "{service}: {summary:?}");
@@ -65,15 +67,32 @@ async fn until_agent_knows_all_nodes(scenario: &Scenario, cluster: &str) {
     .await;
 }
 
-async fn repeat_joins_and_leaves(scenario: &Scenario) {
-    step("the members are those of the backup");
-    assert_eq!(column(&json(scenario, "clusters").await, "cluster"), "east leaves west");
-    let root = || std::fs::read(scenario.path().join("joins/ca/ca.crt")).unwrap();
-    let before = root();
-    scenario.ok(&["cluster", "leave", "leaves"]).await;
-    join(scenario, "joins").await;
-    assert_eq!(column(&json(scenario, "clusters").await, "cluster"), "east joins west");
-    assert_eq!(root(), before, "it joins with the CA that the others know");
+pub(super) async fn until_members_are(scenario: &Scenario, expected: &str) {
+    eventually(&format!("the members are {expected}"), WITHIN, async || {
+        let members = column(&json(scenario, "clusters").await, "cluster");
+        if members == expected { Ok(()) } else { Err(members) }
+    })
+    .await;
+}
+
+/// Waits until an agent has stored a decision that the hub has made since `since`, a revision.
+pub(super) async fn until_kept(agent: &Path, since: u64) {
+    eventually(&format!("{} keeps the decisions", agent.display()), WITHIN, async || {
+        let text = std::fs::read_to_string(agent.join("state/decisions.json")).map_err(|error| error.to_string())?;
+        let kept: serde_json::Value = serde_json::from_str(&text).unwrap();
+        if kept["revision"].as_u64().unwrap() >= since { Ok(()) } else { Err(kept["revision"].to_string()) }
+    })
+    .await;
+}
+
+/// The revision of the last command of an operator, or of the last join.
+pub(super) async fn last_decision(scenario: &Scenario) -> u64 {
+    let audit = json(scenario, "audit").await;
+    let is_decision = |entry: &&serde_json::Value| {
+        let (actor, action) = (entry["actor"].as_str().unwrap(), entry["action"].as_str().unwrap());
+        actor.ends_with("/sa/operator") || action.starts_with("join cluster")
+    };
+    audit.as_array().unwrap().iter().filter(is_decision).map(|entry| entry["revision"].as_u64().unwrap()).max().unwrap()
 }
 
 pub(super) async fn join(scenario: &Scenario, cluster: &str) {
@@ -83,7 +102,7 @@ pub(super) async fn join(scenario: &Scenario, cluster: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_upgraded_hub_is_restored_at_a_level_that_allows_a_downgrade() {
+async fn an_upgraded_hub_can_be_restored_at_a_level_that_allows_a_downgrade() {
     let scenario = Released::FIRST.open().await;
     scenario.start(&[ProcessKind::Hub]).await;
     let floor = Released::LATEST.feature_level;
@@ -101,7 +120,7 @@ async fn an_upgraded_hub_is_restored_at_a_level_that_allows_a_downgrade() {
     for node in ["hub-1", "hub-2", "hub-3"] {
         scenario.ok(&["fleet", "kill", node]).await;
     }
-    json(&scenario, &format!("hub restore {file} --voters 1")).await;
+    json(&scenario, &format!("hub restore {file} --voters 1 --keep-feature-level")).await;
     assert_eq!(column(&json(&scenario, "hub status").await, "featureLevel"), floor.to_string());
     assert_eq!(column(&json(&scenario, "exports").await, "service"), exports);
     assert!(scenario.path().join("hub-1.before-restore-1/hub.yaml").exists(), "the old data is kept");

@@ -1,10 +1,9 @@
 //! Members that are trusted only in part. `load/scopes.rs` compares random scopes with a model.
 
-use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use fleet::load::summarize;
-use multicluster_tests::scopes::{FLEET, assert_enforced, servers, until_served_by};
+use multicluster_tests::scopes::{FLEET, assert_enforced};
 use multicluster_tests::{Machine, REVIEWS, SMALL, Scenario, check_latency, require_postgresql, step};
 use rustix::process::Signal;
 
@@ -85,7 +84,7 @@ clusters:
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn hubctl_shows_what_a_scope_stops_and_a_restored_hub_returns_no_right() {
+async fn hubctl_shows_what_a_scope_stops() {
     let scenario = &Scenario::up(SMALL).await;
     let run = async |line: &str| {
         let output = scenario.hubctl(&Vec::from_iter(line.split(' '))).await;
@@ -96,33 +95,6 @@ async fn hubctl_shows_what_a_scope_stops_and_a_restored_hub_returns_no_right() {
         async || run("cluster scope west --may-export=shop --dry-run").await.contains("west/default/reviews");
     until("the dry run lists the call", async || is_served().await && shows_call().await).await;
 
-    let backup = scenario.test_file("backup").display().to_string();
-    scenario.ok(&["cluster", "scope", "west", "--may-export=default"]).await;
-    scenario.ok(&["hub", "backup", &backup]).await;
-    scenario.ok(&["cluster", "scope", "west", "--may-export="]).await;
-    until("it is withdrawn", async || !is_served().await).await;
-    scenario.fleet.signal("hub-1", Signal::KILL).await.unwrap();
-    assert!(run(&format!("hub restore {backup}")).await.contains("west keeps the narrower scope"));
-    assert!(run("cluster scope west").await.contains("may-export (none)"));
-
-    step("restores that can ask fewer and fewer members");
-    for (agent, expected) in [("west/agent", "cannot ask west"), ("east/agent", "cannot ask east, west")] {
-        for process in ["hub-1", agent] {
-            scenario.fleet.signal(process, Signal::KILL).await.unwrap();
-        }
-        let printed = run(&format!("hub restore {backup}")).await;
-        assert!(printed.contains(expected), "{printed}");
-    }
-    for agent in ["east/agent", "west/agent"] {
-        scenario.fleet.start(agent, TEST_TIMEOUT).await.unwrap();
-    }
-    until("check reports it", async || run("check").await.contains("older and wider")).await;
-    assert!(scenario.fails(&["cluster", "scope", "west", "--may-import=shop"]).await.contains("from a backup"));
-    assert!(!is_served().await);
-    run("cluster scope west --may-export=default --may-import= --may-call-as= --peers=east").await;
-    let returns = until("it returns", is_served);
-    tokio::time::timeout(Duration::from_secs(30), returns).await.expect("importers do not wait for their deadline");
-
     scenario.fleet.signal("west/agent", Signal::KILL).await.unwrap();
     assert!(run("cluster scope east --may-import=*").await.contains("may not be in effect in west"));
     let explain = format!("explain --from east/web --to {REVIEWS}:9080");
@@ -130,65 +102,29 @@ async fn hubctl_shows_what_a_scope_stops_and_a_restored_hub_returns_no_right() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_customer_that_is_newer_than_the_backup_keeps_its_scope_when_it_joins_again() {
-    let scenario = &Scenario::up(SMALL).await;
-    let backup = scenario.test_file("backup").display().to_string();
-    scenario.ok(&["hub", "backup", &backup]).await;
-    let machine = Machine::join(scenario, "acme", &[]).await;
-    scenario
-        .ok(&["cluster", "scope", "acme", "--may-export=acme", "--may-import=default/reviews", "--peers=west"])
-        .await;
-
-    let knows_scope = async || {
-        let address =
-            SocketAddr::new(scenario.fleet.process("west/agent").unwrap().address.ip(), fleet::plan::port::ADMIN);
-        let membership = fleet::http::get_json(address, "/debug/membership", TEST_TIMEOUT).await;
-        membership.is_ok_and(|it| it["scopesInEffect"].get("acme").is_some())
-    };
-    until("its peer knows the scope", knows_scope).await;
-
-    for is_peer_away in [true, false] {
-        step(&format!("the hub is restored; the customer's peer is away: {is_peer_away}"));
-        scenario.fleet.signal("hub-1", Signal::KILL).await.unwrap();
-        if is_peer_away {
-            scenario.fleet.signal("west/agent", Signal::KILL).await.unwrap();
-        }
-        let printed = multicluster_tests::texts(&scenario.hubctl(&["hub", "restore", &backup]).await).1;
-        assert_eq!(printed.contains("acme keeps the narrower scope"), !is_peer_away, "{printed}");
-        if is_peer_away {
-            scenario.fleet.start("west/agent", TEST_TIMEOUT).await.unwrap();
-        }
-
-        step("it joins with a token for which nobody has named a scope");
-        let line = scenario.ok(&["token", "create", "--cluster", "acme", "--machine"]).await;
-        machine.hubctl(&Vec::from_iter(line.split_whitespace().skip(2))).await.unwrap();
-        let scope = scenario.ok(&["cluster", "scope", "acme"]).await;
-        assert!(scope.contains("may-export acme") && scope.contains("peers west"), "{scope}");
-    }
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_customer_whose_scope_no_peer_knows_cannot_join_again_with_all_rights() {
     let scenario = &Scenario::up(SMALL).await;
     let backup = scenario.test_file("backup").display().to_string();
     scenario.ok(&["hub", "backup", &backup]).await;
-    let machine = Machine::join(scenario, "acme", &[]).await;
+    let mut machine = Machine::join(scenario, "acme", &[]).await;
     scenario.ok(&["cluster", "scope", "acme", "--may-export=acme", "--peers="]).await;
 
     let file = hub_client::LastScope::path(&machine.directory.join("agent"));
     until("the machine has stored its scope", async || file.exists()).await;
 
-    step("the hub is restored, and no cluster remembers the customer");
+    step("the hub is restored, and the customer has lost the only decision about itself");
+    machine.kill();
     for process in ["hub-1", "east/agent", "west/agent"] {
         scenario.fleet.signal(process, Signal::KILL).await.unwrap();
     }
     scenario.ok(&["hub", "restore", &backup]).await;
+    scenario.ok(&["--operator", &scenario.path().display().to_string(), "hub", "decisions", "--confirm"]).await;
+    std::fs::remove_file(machine.directory.join("agent/state/decisions.json")).unwrap();
+    machine.start(&["run"]);
+    machine.until_status_shows("rejects this cluster").await;
 
     step("a token without a scope is rejected");
-    let (line, notes) = multicluster_tests::texts(
-        &scenario.hubctl(&["token", "create", "--cluster", "acme", "--machine", "--unrestricted"]).await,
-    );
-    assert!(notes.contains("the token gives it all rights"), "{notes}");
+    let line = scenario.ok(&["token", "create", "--cluster", "acme", "--machine", "--unrestricted"]).await;
     let error = machine.hubctl(&Vec::from_iter(line.split_whitespace().skip(2))).await.unwrap_err();
 
     step("the command in the hint gives the old scope");
@@ -198,34 +134,4 @@ async fn a_customer_whose_scope_no_peer_knows_cannot_join_again_with_all_rights(
     machine.hubctl(&Vec::from_iter(line.split_whitespace().skip(2))).await.unwrap();
     let scope = scenario.ok(&["cluster", "scope", "acme"]).await;
     assert!(scope.contains("may-export acme") && scope.contains("peers (none)"), "{scope}");
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_restore_returns_no_right_even_if_only_an_absent_member_has_seen_the_scope() {
-    let scenario = &Scenario::up(FLEET).await;
-    until_served_by(scenario, &["acme", "vendor"]).await;
-    let backup = scenario.test_file("backup").display().to_string();
-    scenario.ok(&["hub", "backup", &backup]).await;
-    scenario.ok(&["cluster", "scope", "acme", "--may-export=acme", "--peers=vendor"]).await;
-    until_served_by(scenario, &["vendor"]).await;
-
-    step("the restore can ask nobody, and the only peer of acme stays away");
-    for process in ["hub-1", "vendor/agent", "acme/agent", "partner/agent"] {
-        scenario.fleet.signal(process, Signal::KILL).await.unwrap();
-    }
-    scenario.ok(&["hub", "restore", &backup]).await;
-    for agent in ["acme/agent", "partner/agent"] {
-        scenario.fleet.start(agent, TEST_TIMEOUT).await.unwrap();
-    }
-    let checked = async || String::from_utf8(scenario.hubctl(&["check"]).await.stdout).unwrap();
-    until("partner withholds the rights", async || checked().await.contains("has no rights here")).await;
-    assert!(checked().await.contains("the rights of acme, partner, vendor come from a backup"));
-    assert_eq!(servers(scenario, 200).await, ["vendor"]);
-
-    step("the operator decides");
-    for member in ["acme", "partner", "vendor"] {
-        scenario.ok(&["cluster", "scope", member, "--unrestricted"]).await;
-    }
-    until_served_by(scenario, &["acme", "vendor"]).await;
-    assert!(!checked().await.contains("come from a backup"));
 }

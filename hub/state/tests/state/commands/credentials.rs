@@ -105,7 +105,7 @@ fn a_restore_keeps_credentials_and_revocations() {
     let mut state = raised();
     revision(apply(&mut state, create_credential("a", Admin, 1)));
     revision(apply(&mut state, revoke_credential("operator")));
-    let state = State::from_rows(state.restored(HistoryId([9; 16]), 5000, "me", &[].into()).rows()).unwrap();
+    let state = State::from_rows(state.restored(HistoryId([9; 16]), 5000, "me", None).rows()).unwrap();
     assert_eq!(state.feature_level(), FeatureLevel::FLOOR);
     assert!(inspect(&state, &named("a"), 1).is_ok() && inspect(&state, &Operator::Shared, 0).is_err());
 }

@@ -3,6 +3,7 @@
 //! The file of a released level never changes; `hub_state::format` says how to add a field. `ISTHMUS_WRITE_GOLDEN=1`
 //! writes the files that are missing.
 
+mod recovery;
 mod samples;
 
 use std::collections::BTreeSet;
@@ -23,9 +24,19 @@ fn encoded<T: Serialize + DeserializeOwned + PartialEq + Debug>(level: FeatureLe
     hex(&bytes)
 }
 
+fn actions(level: FeatureLevel) -> Vec<Action> {
+    let after_restore = (level >= FeatureLevel::TAGGED).then(recovery::actions);
+    [samples::actions(level), after_restore.unwrap_or_default()].concat()
+}
+
 fn transcript(level: FeatureLevel) -> Vec<String> {
     let (mut state, mut lines) = (State::default(), Vec::new());
-    for action in samples::actions(level) {
+    for action in actions(level) {
+        if matches!(action, Action::ReturnDecisions(_)) {
+            state = recovery::restored(state);
+            lines.extend(recovery::decisions().iter().map(|it| format!("decision {}", encoded(level, it))));
+        }
+
         let command = Command { actor: "actor".to_owned(), now_ms: 1000, action };
         let applied = state.apply(&command);
         assert!(!applied.rows.is_empty(), "{command:?}: {:?}", applied.outcome);
@@ -70,7 +81,7 @@ fn is_complete<T: Serialize + DeserializeOwned>(samples: &[T]) -> bool {
 
 #[test]
 fn every_action_and_refusal_has_a_sample() {
-    assert!(is_complete::<Action>(&samples::actions(FeatureLevel::LATEST)));
+    assert!(is_complete::<Action>(&actions(FeatureLevel::LATEST)));
     assert!(is_complete::<Refusal>(&samples::refusals(FeatureLevel::LATEST)));
     assert!(!is_complete::<Action>(&samples::actions(FeatureLevel::INITIAL)));
 }

@@ -69,9 +69,9 @@ fn nobody_is_told_to_end_the_downgrade_for_a_level_that_the_hub_reaches_by_itsel
 }
 
 #[test]
-fn a_restore_keeps_the_level_of_its_backup_from_the_floor_on() {
+fn a_restore_without_decisions_keeps_the_level_of_its_backup_from_the_floor_on() {
     for level in [FeatureLevel::FLOOR, FeatureLevel::LATEST] {
-        let restored = at(level).restored(HistoryId([1; 16]), 1_800_000_000_000, "me", &[].into());
+        let restored = at(level).restored(HistoryId([1; 16]), 1_800_000_000_000, "me", None);
         assert!(restored.rows().values().all(|row| format::level_of(row) == Ok(level)), "{level}");
     }
 }
@@ -91,7 +91,7 @@ fn each_restore_continues_with_revisions_and_addresses_of_its_own() {
         for attempt in [1, 2] {
             let history_id = HistoryId([attempt; 16]);
             let restored =
-                backup.clone().restored(history_id, 1_800_000_000_000 + u64::from(attempt) * 1000, "me", &[].into());
+                backup.clone().restored(history_id, 1_800_000_000_000 + u64::from(attempt) * 1000, "me", None);
             let mut state = State::from_rows(restored.rows()).unwrap();
             assert_eq!((state.feature_level(), state.history_id()), (FeatureLevel::FLOOR, Some(history_id)));
             assert_eq!(state.resources(), backup.resources());

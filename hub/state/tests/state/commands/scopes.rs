@@ -1,7 +1,7 @@
 //! Scopes of members, and ceilings of token creators.
 
-use hub_state::{Action, ApplyResult, Command, Join, Key, RestrictionCheck, Role, State, Viewer, projection};
-use mesh::model::{Scope, ScopeRecord};
+use hub_state::{Action, ApplyResult, Command, Join, Key, Role, State, Viewer, projection};
+use mesh::model::Scope;
 
 use super::support::*;
 
@@ -75,16 +75,15 @@ fn a_cluster_that_the_hub_has_lost_joins_only_within_its_last_scope() {
 }
 
 #[test]
-fn a_join_neither_narrows_a_running_member_nor_confirms_a_restored_scope() {
+fn a_join_does_not_narrow_a_running_member() {
     let mut state = latest();
     revision(set(&mut state, "east", ["a,b", "", "", "*"]));
-    let mut state = state.restored(hub_state::HistoryId([8; 16]), 1000, "operator", &[].into());
     revision(apply(&mut state, with_scope(token("1", "east", "east.demo"), scope(["a", "", "", "*"]))));
     let again = Action::Join(Join { key_fingerprint: [4; 32], ..join("1", "east") });
     assert!(apply(&mut state, again.clone()).outcome.unwrap_err().to_string().contains("would take may-export b"));
     revision(apply(&mut state, Action::ExpireLease { cluster: cluster("east"), epoch: 1 }));
     revision(apply(&mut state, again));
-    assert_eq!(state.scope_of_name(&cluster("east")).unwrap().set_at_ms, ScopeRecord::RESTORED_MS);
+    assert_eq!(scope_of(&state, "east").may_export.to_string(), "a");
 }
 
 #[test]
@@ -115,101 +114,4 @@ fn a_customer_learns_nothing_of_another_one() {
     }
     let seen = format!("{:?}", projection(state.resources(), &Viewer::Cluster(cluster("west2"))));
     assert!(seen.contains("east") && !seen.contains("globex"), "{seen}");
-}
-
-#[test]
-fn a_restore_takes_away_what_agents_have_seen_taken_away_and_adds_nothing() {
-    let mut state = latest();
-    revision(set(&mut state, "east", ["a,b,c", "", "", "*"]));
-    revision(apply(&mut state, transact(east(), "1", vec![export("east", "a/a", 9, &[])])));
-    let in_effect = |name, may_export, set_at_ms| {
-        (cluster(name), ScopeRecord { scope: scope([may_export, "", "", "*"]), set_at_ms })
-    };
-    let narrowed = state.scopes_narrowed_by(&[
-        in_effect("east", "b,c,d", u64::MAX - 1),
-        in_effect("east", "*", u64::MAX),
-        in_effect("east", "", ScopeRecord::WITHHELD_MS),
-        in_effect("west2", "a", u64::MAX),
-        in_effect("newer", "a", u64::MAX),
-    ]);
-    assert_eq!(narrowed.len(), 3);
-    let state = state.restored(hub_state::HistoryId([8; 16]), 1000, "operator", &narrowed);
-    assert_eq!(["east", "west2"].map(|it| scope_of(&state, it).may_export.to_string()), ["b,c", "a"]);
-    assert!(!state.resources().contains_key(&Key::Export(cluster("east"), "a/a".parse().unwrap())));
-}
-
-const EARLIER: [u8; 16] = [7; 16];
-
-fn restored(backup: &State, narrowed: &[(&str, Scope)]) -> State {
-    let narrowed = narrowed.iter().map(|(name, scope)| (cluster(name), scope.clone())).collect();
-    backup.clone().restored(hub_state::HistoryId([8; 16]), 1_800_000_000_000, "operator", &narrowed)
-}
-
-#[test]
-fn a_member_that_is_newer_than_the_backup_keeps_its_scope_when_it_joins_again() {
-    let backup = latest();
-    let rights = scope(["acme", "default/web", "acme", "east"]);
-    let narrowed = backup.scopes_narrowed_by(&[(cluster("acme"), ScopeRecord { scope: rights.clone(), set_at_ms: 9 })]);
-    let mut state = backup.restored(hub_state::HistoryId([8; 16]), 1000, "operator", &narrowed);
-    assert_eq!(state.restriction_count(), 0, "a count that is too high would hide a restriction that is lost");
-
-    member(&mut state, "acme");
-    assert_eq!(scope_of(&state, "acme"), rights);
-}
-
-#[test]
-fn only_a_name_that_loses_all_rights_is_counted() {
-    let mut state = latest();
-    let join_with_scope = |state: &mut State, id: &str, serial| {
-        revision(apply(state, with_scope(token(id, "site", "site.demo"), scope(["a", "", "", "*"]))));
-        revision(apply(state, Action::Join(Join { bundle: bundle("site", "site.demo", serial), ..join(id, "site") })));
-    };
-    join_with_scope(&mut state, "1", 1);
-    revision(set(&mut state, "site", ["", "", "", "*"]));
-    revision(set(&mut state, "site", ["*"; 4]));
-    assert_eq!(state.restriction_count(), 0);
-    for step in departure("site") {
-        revision(apply(&mut state, step));
-    }
-    join_with_scope(&mut state, "2", 2);
-    revision(set(&mut state, "east", ["a", "", "", "*"]));
-    assert_eq!(state.restriction_count(), 2);
-}
-
-#[test]
-fn a_restored_hub_doubts_all_rights_once_a_member_knows_of_more_restrictions() {
-    let mut state = restored(&latest(), &[]);
-    let check = |state: &State, count| state.check_restrictions(&cluster("east"), &EARLIER, count);
-    assert_eq!([0, 1].map(|count| check(&state, count)), [RestrictionCheck::Complete, RestrictionCheck::Lost]);
-    revision(set(&mut state, "east", ["a", "", "", "*"]));
-    revision(set(&mut state, "east", ["*"; 4]));
-    assert_eq!(check(&state, 1), RestrictionCheck::Lost, "a later restriction does not make up for it");
-    assert_eq!(state.check_restrictions(&cluster("east"), &[8; 16], 1), RestrictionCheck::Complete);
-
-    revision(apply(&mut state, Action::DoubtScopes { count: 1 }));
-    let is_doubted = |name| state.scope_of_name(&cluster(name)).unwrap().set_at_ms == ScopeRecord::RESTORED_MS;
-    assert_eq!(["east", "west2"].map(is_doubted), [false, true]);
-    assert_eq!((check(&state, 1), state.restriction_count()), (RestrictionCheck::Complete, 2));
-}
-
-#[test]
-fn a_count_changes_nothing_if_it_is_accounted_for_or_may_be_a_lie() {
-    let limited = || scope(["a", "", "", "*"]);
-    let narrowed = restored(&latest(), &[("west2", limited())]);
-    for (name, state, member, count, expected) in [
-        ("hubctl has found the scope", &narrowed, "east", 1, RestrictionCheck::Complete),
-        ("hubctl has found one of two", &narrowed, "east", 2, RestrictionCheck::Lost),
-        ("a restricted member", &narrowed, "west2", 2, RestrictionCheck::Unconfirmed),
-        ("a hub that was never restored", &latest(), "east", 9, RestrictionCheck::Complete),
-        ("a backup of an older level", &restored(&versioned(), &[]), "east", 1, RestrictionCheck::Lost),
-        (
-            "no member has all rights",
-            &restored(&latest(), &[("east", limited()), ("west2", limited())]),
-            "west2",
-            9,
-            RestrictionCheck::Complete,
-        ),
-    ] {
-        assert_eq!(state.check_restrictions(&cluster(member), &EARLIER, count), expected, "{name}");
-    }
 }
