@@ -94,9 +94,7 @@ impl DecisionService {
             false => Status::failed_precondition(message),
         };
 
-        let seal = self.trust.root_key_pem().and_then(|pem| Seal::from_root_key(&pem)).ok_or_else(missing)?;
-        self.node.inner.has_key_since.get_or_init(tokio::time::Instant::now);
-        Ok(seal)
+        self.trust.root_key_pem().and_then(|pem| Seal::from_root_key(&pem)).ok_or_else(missing)
     }
 
     async fn deliver(&self, mut keeper: Keeper, updates: &Updates) -> Result<Infallible, Status> {

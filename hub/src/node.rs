@@ -1,12 +1,11 @@
 //! One node as the rest of the hub uses it.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::time::Duration;
 
 use hub_state::{Action, FeatureLevel, Operator, Outcome, State};
 use identity::Credentials;
 use mesh::model::{MeshId, SpiffeId};
-use tokio::time::Instant;
 use tonic::Status;
 
 use crate::consensus::Consensus;
@@ -14,9 +13,7 @@ use crate::metrics::Metrics;
 use crate::raft_types::{HubNode, NodeId, Raft};
 use crate::storage::Replica;
 
-/// For how many lease periods after its start a restored node waits for a member to confirm.
-const CONFIRMATION_LEASES: u32 = 3;
-/// How long one call is held meanwhile. A client gives up on a node after 4 seconds.
+/// How long a restored hub holds a call for the confirmation. A client gives up on a node after 4 seconds.
 const HOLD_MAX: Duration = Duration::from_secs(3);
 
 /// A node; clones are the same node.
@@ -30,9 +27,6 @@ pub(crate) struct Inner {
     pub(crate) consensus: Arc<Consensus>,
     pub(crate) credentials: Credentials,
     pub(crate) metrics: Metrics,
-    pub(crate) started: Instant,
-    /// Since when the node can read sealed decisions.
-    pub(crate) has_key_since: OnceLock<Instant>,
 }
 
 impl Node {
@@ -58,28 +52,22 @@ impl Node {
         self.consensus().propose(actor, action).await
     }
 
-    /// Whether the hub was restored, and still waits for a member to report later decisions (ADR 56).
-    pub(crate) fn is_just_restored(&self) -> bool {
-        let since = self.inner.has_key_since.get().unwrap_or(&self.inner.started);
-
-        since.elapsed() < self.consensus().settings.lease_ttl * CONFIRMATION_LEASES
-            && self.replica().read(State::awaits_confirmation)
-    }
-
-    /// Holds back what a revoked credential or a removed member could do in the moments before a member reports that.
+    /// Holds back what a revoked credential or a removed member could do to a restored hub, until a member has reported
+    /// the later decisions (ADR 56).
     async fn hold_back(&self, actor: &str, action: &Action) -> Result<(), Status> {
+        let is_waiting = || self.replica().read(State::awaits_confirmation);
         let operator = || actor.parse().ok().and_then(|id: SpiffeId| Operator::of(&id, &self.inner.mesh));
         let is_revocable = || operator().is_some_and(|it| it != Operator::RootHolder);
-        if !self.is_just_restored() || !(matches!(action, Action::JoinUnattended { .. }) || is_revocable()) {
+        if !is_waiting() || !(matches!(action, Action::JoinUnattended { .. }) || is_revocable()) {
             return Ok(());
         }
 
         let mut position = self.replica().position();
-        let confirmed = async { while self.is_just_restored() && position.changed().await.is_ok() {} };
+        let confirmed = async { while is_waiting() && position.changed().await.is_ok() {} };
         tokio::time::timeout(HOLD_MAX, confirmed).await.map_err(|_| {
-            Status::unavailable(
-                "the hub was just restored, and waits for a member to report later removals and revocations; hint: try \
-                 again in 30 seconds, or pass the hub directory to --operator",
+            Status::failed_precondition(
+                "the hub was restored, and no member has reported the later removals and revocations yet\nhint: start a \
+                 member without a scope, or pass the hub directory to --operator; see `hubctl hub decisions`",
             )
         })
     }

@@ -112,8 +112,7 @@ pub async fn serve(config: Config, listeners: Listeners, shutdown: Shutdown) -> 
     let transport = PeerChannels::new(credentials.clone(), TrustDomain::of_hub(&config.mesh_id))?;
     let consensus =
         Consensus::start(config.consensus(), opened, transport, Arc::new(Machine(disk)), metrics.clone()).await?;
-    let (mesh, started, has_key_since) = (config.mesh_id.clone(), tokio::time::Instant::now(), Default::default());
-    let node = Node { inner: Arc::new(Inner { mesh, consensus, credentials, metrics, started, has_key_since }) };
+    let node = Node { inner: Arc::new(Inner { mesh: config.mesh_id.clone(), consensus, credentials, metrics }) };
 
     let background = CancellationToken::new();
     telemetry::spawn(background.clone().run_until_cancelled_owned(Arc::clone(&trust).run(node.clone())));

@@ -129,8 +129,10 @@ fn expand(item: &mut Value) -> Result<(), InvalidField> {
     if let Some(scope) = item.get_mut("scope") {
         match scope {
             Value::Object(_) => {}
-            // Commenting out all lists must not keep their rights.
-            Value::Null => *scope = json!({}),
+            Value::Null => {
+                let hint = "write `{}` for no rights, or delete the key to keep the scope";
+                return Err(InvalidField::new("scope", "the value is missing", hint));
+            }
             Value::String(word) if word == UNRESTRICTED => *scope = json!(Scope::unrestricted()),
             _ => {
                 let hint = format!("write `{UNRESTRICTED}`, or lists such as `{{mayImport: [shop]}}`");

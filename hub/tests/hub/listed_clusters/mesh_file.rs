@@ -149,6 +149,7 @@ async fn a_mistake_is_rejected_with_its_field_and_a_hint() {
         (members(json!(vec![json!({"cluster": "east"}); 20_001])), "members: more than 20000"),
         (east("scopes", Value::Null), "members[0].scopes: unknown field"),
         (east("scope", json!("unrestriced")), "members[0].scope: invalid value"),
+        (east("scope", Value::Null), "members[0].scope: the value is missing"),
         (east("scope", json!([])), "members[0].scope: invalid value"),
         (east("scope", json!({"may_import": []})), "members[0].scope.may_import: unknown field"),
         (east("scope", json!({"mayImport": "*"})), "members[0].scope.mayImport: "),
@@ -162,7 +163,7 @@ async fn a_mistake_is_rejected_with_its_field_and_a_hint() {
         assert!(error.contains(expected) && error.contains("\nhint: "), "{expected}: {error}");
     }
 
-    for (scope, after) in [(Value::Null, "mayCallAs * -> (none)"), (json!({"peers": null}), "peers * -> (none)")] {
+    for (scope, after) in [(json!({}), "mayCallAs * -> (none)"), (json!({"peers": null}), "peers * -> (none)")] {
         let differences = plan(&hub, &east("scope", scope), false).await.unwrap().differences;
         assert!(differences.iter().any(|it| it.detail.ends_with(after)), "{differences:?}");
     }

@@ -61,7 +61,7 @@ pub(in crate::commands) fn report(recovery: &Recovery, now_ms: u64) -> Report {
         (None, waiting) => Some(format!(
             "no member without a scope has confirmed the restore, so later removals and revocations may be missing{}\n\
              hint: start such a member of the backup; or repeat your later changes, `--reject` what must not return, and \
-             run `hubctl hub decisions --confirm`",
+             run `hubctl --operator <hub directory> hub decisions --confirm`",
             waiting.map(|it| format!("; {it}")).unwrap_or_default()
         )),
         (Some(_), Some(waiting)) => Some(format!("{waiting}\nhint: `hubctl hub decisions --accept NAME` says why")),

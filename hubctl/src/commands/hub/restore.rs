@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use hint::Hint;
-use hub_client::{Code, HubError, Member};
+use hub_client::{Code, HubClient, HubError, Member};
 use hub_state::backup::{Backup, Metadata, Source};
 use hub_state::{FeatureLevel, Grants, HistoryId};
 use mesh::CollectTree as _;
@@ -21,6 +21,10 @@ use crate::hub_nodes::survey::Survey;
 use crate::kubernetes::home::HubInstallation;
 use crate::output::note;
 use crate::selection::Identity;
+
+/// Longer than a running agent takes to find the hub again.
+const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(10);
+const CONFIRMATION_POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 pub(super) async fn run(context: &Context, options: Restore) -> Result<u8> {
     let backup = backup::read(&options.file)?;
@@ -124,6 +128,9 @@ pub(super) async fn start(
     if matches!(platform, Platform::Kubernetes(_)) {
         crate::commands::certificates::enable_renewal(&platform.files().home).await;
     }
+    if grants.is_some() && !matches!(platform, Platform::Machines(_)) && restored.state.awaits_confirmation() {
+        wait_for_confirmation(&context.operator()?.client()?).await;
+    }
     if !api_addresses(&nodes).iter().any(|address| operator.api_addresses.contains(address)) {
         note(&format!(
             "warning: no node has an address of the old hub; agents can find the restored hub only through an old \
@@ -141,6 +148,23 @@ pub(super) async fn start(
         note("warning: repeat every change since the backup at once, above all removals, scopes and revocations");
     }
     members::print(context, &nodes)
+}
+
+/// Until a member has confirmed the restore, the hub would reject the operator's next command.
+async fn wait_for_confirmation(hub: &HubClient) {
+    let confirmed = async {
+        // An error means that the credential was revoked after the backup, which only a member can have reported.
+        while hub.recovery().await.is_ok_and(|it| it.confirmed_by.is_none()) {
+            tokio::time::sleep(CONFIRMATION_POLL_INTERVAL).await;
+        }
+    };
+
+    if tokio::time::timeout(CONFIRMATION_TIMEOUT, confirmed).await.is_err() {
+        note(
+            "warning: no member without a scope has reconnected yet, so the hub accepts changes only from the hub \
+             directory\nhint: see `hubctl hub decisions`",
+        );
+    }
 }
 
 /// Two hubs with one root would each have a part of the agents.

@@ -51,7 +51,7 @@ async fn an_eviction_a_revoked_credential_and_a_new_site_return_without_a_comman
     run_on(scenario, "kill", &["hub-1", "east/agent", "west/agent"]).await;
     scenario.ok(&["hub", "restore", &backup]).await;
     let create_token = ["--operator", &stolen, "token", "create", "--cluster", "thief"];
-    assert_says(&scenario.fails(&create_token).await, "was just restored");
+    assert_says(&scenario.fails(&create_token).await, "the hub was restored, and no member has reported");
 
     step("the member without a scope returns");
     run_on(scenario, "start", &["east/agent"]).await;
