@@ -134,8 +134,12 @@ fn managed_database() {
 
 #[test]
 fn every_task_page_has_a_test() {
-    let source =
-        concat!(include_str!("tasks.rs"), include_str!("../kind/tasks.rs"), include_str!("../kind/unattended.rs"));
+    let source = concat!(
+        include_str!("tasks.rs"),
+        include_str!("../kind/tasks.rs"),
+        include_str!("../kind/unattended.rs"),
+        include_str!("../kind/unattended/one_directory.rs")
+    );
     for entry in fs::read_dir(docs().join("tasks")).unwrap() {
         let name = entry.unwrap().file_name().into_string().unwrap();
         // Federation needs a SPIFFE deployment outside the mesh.
