@@ -181,7 +181,8 @@ impl HubDecisions for DecisionService {
         request: Request<pb::ReturnDecisionsRequest>,
     ) -> Result<Response<pb::ReturnDecisionsResponse>, Status> {
         let caller = self.node.authorize(&request, Permission::ActAsAgent).await?;
-        let (actor, member) = (caller.id.to_string(), caller.cluster()?);
+        let actor = caller.id.to_string();
+        let member = caller.cluster()?;
         let pb::ReturnDecisionsRequest { decisions, completes_history_id } = request.into_inner();
 
         self.node.barrier().await?;

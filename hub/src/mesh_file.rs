@@ -33,7 +33,8 @@ impl MeshService {
     async fn prepare(&self) -> Result<(), Status> {
         self.node.barrier().await?;
 
-        let (needed, current) = (FeatureLevel::TAGGED, self.node.feature_level());
+        let needed = FeatureLevel::TAGGED;
+        let current = self.node.feature_level();
         if current < needed {
             return Err(refusal_status(&Refusal::FeatureLevel { needed, current }));
         }

@@ -232,7 +232,8 @@ impl DecisionKeeper {
 
             // An agent that has been cut off from the hub must not overwrite what an earlier leader has stored since.
             if leads && changes.borrow_and_update().revision > stored {
-                let (path, kept) = (path(&self.data_dir), changes.borrow().clone());
+                let path = path(&self.data_dir);
+                let kept = changes.borrow().clone();
                 // A failure shows among the unstored files.
                 if let Ok(Ok(written)) = spawn_blocking(move || state::write_or_reload(&path, kept)).await {
                     stored = self.adopt(written);

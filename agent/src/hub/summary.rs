@@ -103,7 +103,8 @@ impl Summarizer {
 }
 
 fn rejected_peers<'a>(refusals: impl Iterator<Item = &'a FactRefusal>) -> RejectedPeers {
-    let (mut not_accepted, mut all) = (BTreeSet::new(), BTreeSet::new());
+    let mut not_accepted = BTreeSet::new();
+    let mut all = BTreeSet::new();
     for FactRefusal { kind, cluster, reason, .. } in refusals {
         if *kind == FactKind::Bundle && matches!(reason, Reason::NotAccepted(_) | Reason::Signature(_)) {
             not_accepted.insert(cluster.clone());

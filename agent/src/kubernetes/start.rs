@@ -201,7 +201,8 @@ impl Cluster {
         let signals = Signals { away_since, last_valid: record, hurry: Arc::clone(&self.hurry) };
         let follow = super::watch::run(client, objects, signals, metrics);
         telemetry::spawn(stop.clone().run_until_cancelled_owned(follow));
-        let (data_dir, configured) = (config.data_dir.clone(), config.accepted.clone());
+        let data_dir = config.data_dir.clone();
+        let configured = config.accepted.clone();
         let (client, ended) = (self.client.clone(), stop.clone());
         telemetry::spawn(async move { accepted::follow(client, &data_dir, &configured, ended).await });
         let (client, ended, cluster, authority) =

@@ -62,7 +62,8 @@ mod tests {
 
     #[test]
     fn one_gateway_with_a_usable_path_is_enough() {
-        let (now, interval) = (Instant::now(), Duration::from_secs(5));
+        let now = Instant::now();
+        let interval = Duration::from_secs(5);
         let mut reach = GatewayReach::default();
         for (gateway, reaches_west) in [("a", true), ("b", false)] {
             let usable = [("west".to_owned(), reaches_west), ("north".to_owned(), false)].into();

@@ -82,7 +82,8 @@ impl Ledger {
             let entry = match self.entries.get(&subject).filter(|it| has_same_seal && it.content == decision.content) {
                 Some(known) => Arc::clone(known),
                 None => {
-                    let (id, sealed) = (seal.id_of(&decision.content), seal.seal(&decision)?);
+                    let id = seal.id_of(&decision.content);
+                    let sealed = seal.seal(&decision)?;
                     Arc::new(Entry { content: decision.content, id, sealed })
                 }
             };

@@ -64,7 +64,8 @@ impl JoinService {
     /// Answers a member that has lost everything but its CA; `None` if the caller lacks that CA. A rebuilt cluster has
     /// other service account keys, and needs none: its CA can certify an agent anyway, and the answer changes nothing.
     async fn answer_rebuilt_member(&self, request: JoinRequest) -> Result<Option<JoinResponse>, Status> {
-        let (min_version, max_version) = (request.min_version, request.max_version);
+        let min_version = request.min_version;
+        let max_version = request.max_version;
         let claim = Claim::new(&request, UNATTENDED_TOKEN_ID, NO_SECRET)?;
         let Ok(join) = verify_join_request(claim, request) else { return Ok(None) };
 

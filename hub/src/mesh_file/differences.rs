@@ -28,7 +28,8 @@ pub(super) fn describe(difference: &Difference, omitted: Omitted) -> MeshDiffere
 }
 
 fn harmless(effect: Effect, subject: &str, cluster: &ClusterName, detail: String) -> MeshDifference {
-    let (cluster, subject) = (cluster.to_string(), subject.to_owned());
+    let cluster = cluster.to_string();
+    let subject = subject.to_owned();
     MeshDifference { effect: effect.into(), cluster, subject, detail, risk: String::new() }
 }
 

@@ -151,7 +151,8 @@ impl Replica {
     pub(super) fn install(&self, state: State, applied: Option<LogId>, membership: StoredMembership) {
         let mut inner = self.inner.write();
         inner.history = History::new(HISTORY_CHANGES, state.revision());
-        let (bundles, decisions) = (inner.bundles + 1, inner.decisions + 1);
+        let bundles = inner.bundles + 1;
+        let decisions = inner.decisions + 1;
         *inner = Inner { state, applied, membership, history: inner.history.clone(), bundles, decisions };
         drop(inner);
         self.publish();
@@ -160,7 +161,8 @@ impl Replica {
     pub(super) fn publish(&self) {
         let inner = self.lock();
         let (revision, index) = (inner.state.revision(), inner.applied.map_or(0, |id| id.index));
-        let (bundles, decisions) = (inner.bundles, inner.decisions);
+        let bundles = inner.bundles;
+        let decisions = inner.decisions;
         drop(inner);
         self.position.send_if_modified(|position| {
             let next = Position { revision, index, bundles, decisions };

@@ -37,7 +37,8 @@ impl Peers {
 
     /// Asks all other members at once, learners too.
     pub(super) async fn reports(&self, node: &Node, request: pb::ReportCertificatesRequest) -> Vec<PeerReport> {
-        let (hub, members) = (TrustDomain::of_hub(&node.inner.mesh), node.replica().nodes());
+        let hub = TrustDomain::of_hub(&node.inner.mesh);
+        let members = node.replica().nodes();
         let location = node.consensus().settings.location();
         let mut calls = JoinSet::new();
         for (id, member) in members.iter().filter(|(id, _)| **id != node.id()) {
@@ -53,7 +54,8 @@ impl Peers {
 
     /// The summaries of the other nodes. Nodes that have not answered lately are skipped, so that operators do not wait.
     pub(super) async fn summaries(&self, node: &Node) -> Vec<pb::AgentSummary> {
-        let (hub, members) = (TrustDomain::of_hub(&node.inner.mesh), node.replica().nodes());
+        let hub = TrustDomain::of_hub(&node.inner.mesh);
+        let members = node.replica().nodes();
         let location = node.consensus().settings.location();
         let request = pb::ReportCertificatesRequest { with_summaries: true, ..Default::default() };
 

@@ -22,7 +22,8 @@ async fn until_metric(hub: &Hub, node: u64, name: &str, expected: u64) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_node_shows_a_summary_until_its_member_leaves() {
     let mut hub = Hub::start(Setup { lease_ttl: crate::support::HOUR, ..Setup::default() }).await;
-    let (east, west) = (hub.join("east").await, hub.join("west").await);
+    let east = hub.join("east").await;
+    let west = hub.join("west").await;
     east.client.renew_lease().await.unwrap();
     let revision = hub.converged().await.revision;
 

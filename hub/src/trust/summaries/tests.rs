@@ -39,7 +39,8 @@ fn unreachable(summaries: &mut Summaries, now: Instant) -> Vec<String> {
 
 #[test]
 fn a_summary_lives_while_its_digest_is_confirmed() {
-    let (mut summaries, start) = (Summaries::default(), Instant::now());
+    let mut summaries = Summaries::default();
+    let start = Instant::now();
     assert_eq!(summaries.handle_report(&east(), confirmation(0, "west"), &MESH, start), Receipt::Unknown);
     assert_eq!(summaries.handle_report(&east(), report(0, "west"), &MESH, start), Receipt::Complete);
 
@@ -54,7 +55,8 @@ fn a_summary_lives_while_its_digest_is_confirmed() {
 
 #[test]
 fn a_member_that_sends_too_often_waits_whatever_agents_it_claims() {
-    let (mut summaries, now) = (Summaries::default(), Instant::now());
+    let mut summaries = Summaries::default();
+    let now = Instant::now();
     let mut send = |agent, now| summaries.handle_report(&east(), report(agent, "west"), &MESH, now);
 
     let stored = (0..100).filter(|agent| send(*agent, now) == Receipt::Complete).count();
@@ -65,7 +67,8 @@ fn a_member_that_sends_too_often_waits_whatever_agents_it_claims() {
 
 #[test]
 fn an_agent_that_has_fallen_silent_stops_counting() {
-    let (mut summaries, start) = (Summaries::default(), Instant::now());
+    let mut summaries = Summaries::default();
+    let start = Instant::now();
     summaries.handle_report(&east(), report(1, "west"), &MESH, start);
 
     for (seconds, expected) in [(30, &["north", "west"][..]), (40, &["north"])] {
@@ -77,7 +80,8 @@ fn an_agent_that_has_fallen_silent_stops_counting() {
 
 #[test]
 fn a_summary_names_only_peers_and_is_asked_for_again_if_it_named_others() {
-    let (mut summaries, now) = (Summaries::default(), Instant::now());
+    let mut summaries = Summaries::default();
+    let now = Instant::now();
     assert_eq!(summaries.handle_report(&east(), report(0, "east gone west"), &MESH, now), Receipt::Complete);
 
     assert_eq!(unreachable(&mut summaries, now), ["west"]);
@@ -86,7 +90,8 @@ fn a_summary_names_only_peers_and_is_asked_for_again_if_it_named_others() {
 
 #[test]
 fn a_new_member_does_not_inherit_the_summary_of_its_name() {
-    let (mut summaries, now) = (Summaries::default(), Instant::now());
+    let mut summaries = Summaries::default();
+    let now = Instant::now();
     summaries.handle_report(&east(), report(0, "west"), &MESH, now);
     let copies = summaries.copies(&MESH, now);
 
@@ -97,7 +102,9 @@ fn a_new_member_does_not_inherit_the_summary_of_its_name() {
 
 #[test]
 fn nodes_take_the_newer_summary_and_do_not_keep_it_alive_for_each_other() {
-    let (mut first, mut second, start) = (Summaries::default(), Summaries::default(), Instant::now());
+    let mut first = Summaries::default();
+    let mut second = Summaries::default();
+    let start = Instant::now();
     second.handle_report(&east(), report(0, "north"), &MESH, start);
     first.handle_report(&east(), report(0, "west"), &MESH, start + SECOND);
 
@@ -112,7 +119,8 @@ fn nodes_take_the_newer_summary_and_do_not_keep_it_alive_for_each_other() {
 
 #[test]
 fn an_answer_stays_small_if_all_members_send_large_summaries() {
-    let (mut summaries, now) = (Summaries::default(), Instant::now());
+    let mut summaries = Summaries::default();
+    let now = Instant::now();
     let large = report(0, &Vec::from_iter((0..1000).map(|number| format!("site-{number:055}"))).join(" "));
     for number in 0..150 {
         summaries.handle_report(&ClusterName::new(format!("c{number}")).unwrap(), large.clone(), &MESH, now);

@@ -252,7 +252,8 @@ impl Planner<'_> {
         match self.state.join_entry(cluster) {
             None => self.plan.differences.push(Difference::NewEntry(after.clone())),
             Some(before) if !before.has_same_issuer(&after) || before.trust_domain != after.trust_domain => {
-                let (before, after) = (Box::new(before.clone()), Box::new(after.clone()));
+                let before = Box::new(before.clone());
+                let after = Box::new(after.clone());
                 self.plan.differences.push(Difference::Entry { before, after });
             }
             // A change of a member's scope reaches its entry by itself.

@@ -39,7 +39,8 @@ async fn listed_names(hub: &Hub, node: u64) -> Vec<String> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn the_entries_of_the_files_move_once_when_the_level_is_raised() {
     let signer = Signer::new("first");
-    let (issuer, other) = (Issuer::start(&signer).await, Issuer::start(&signer).await);
+    let issuer = Issuer::start(&signer).await;
+    let other = Issuer::start(&signer).await;
     let setup = Setup { level: FeatureLevel::RECOVERY, ..Setup::default() };
     let mut hub = Hub::with_joins(setup, &[issuer.entry("east"), other.entry("west")]).await;
 
@@ -79,8 +80,10 @@ async fn the_entries_of_the_files_move_once_when_the_level_is_raised() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn every_node_follows_the_issuer_of_an_entry_without_a_restart() {
-    let (wrong, signer) = (Signer::new("first"), Signer::new("second"));
-    let (first, second) = (Issuer::start(&wrong).await, Issuer::start(&signer).await);
+    let wrong = Signer::new("first");
+    let signer = Signer::new("second");
+    let first = Issuer::start(&wrong).await;
+    let second = Issuer::start(&signer).await;
     let hub = Hub::start(Setup::default()).await;
 
     apply(&hub, &json!({"mesh": "demo", "joins": [entry(&first, "east")]}), false).await;

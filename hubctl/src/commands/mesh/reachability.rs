@@ -157,7 +157,8 @@ pub(in crate::commands) fn evaluate(
         ..Evidence::default()
     };
 
-    let (mut unreachable_from, mut not_accepted_by) = (Vec::new(), Vec::new());
+    let mut unreachable_from = Vec::new();
+    let mut not_accepted_by = Vec::new();
     for (from, observed) in observations {
         not_accepted_by.extend(observed.not_accepted.contains(cluster).then(|| from.clone()));
         match observed.reachable.get(cluster) {

@@ -89,7 +89,8 @@ pub(super) async fn until_kept(agent: &Path, since: u64) {
 pub(super) async fn last_decision(scenario: &Scenario) -> u64 {
     let audit = json(scenario, "audit").await;
     let is_decision = |entry: &&serde_json::Value| {
-        let (actor, action) = (entry["actor"].as_str().unwrap(), entry["action"].as_str().unwrap());
+        let actor = entry["actor"].as_str().unwrap();
+        let action = entry["action"].as_str().unwrap();
         actor.ends_with("/sa/operator") || action.starts_with("join cluster")
     };
     audit.as_array().unwrap().iter().filter(is_decision).map(|entry| entry["revision"].as_u64().unwrap()).max().unwrap()

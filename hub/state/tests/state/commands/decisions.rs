@@ -267,8 +267,10 @@ proptest! {
     #[test]
     fn no_sequence_of_restores_from_any_backups_undoes_a_decision(steps in prop::collection::vec(step(), 1..40)) {
         let mut state = latest();
-        let (mut backups, mut cut_off) = (vec![state.clone()], Vec::new());
-        let (mut kept, mut revoked) = (state.decisions(), Vec::new());
+        let mut backups = vec![state.clone()];
+        let mut cut_off = Vec::new();
+        let mut kept = state.decisions();
+        let mut revoked = Vec::new();
 
         for (count, step) in (1..).zip(steps) {
             // The time of a join tells it from an earlier one, and here it must not repeat in a new history.

@@ -126,7 +126,8 @@ fn only_the_first_list_is_imported() {
 
 #[test]
 fn an_entry_has_the_scope_of_its_cluster_before_and_after_the_join() {
-    let (wide, narrow) = (scope(["a,b", "", "", "*"]), scope(["a", "", "", "*"]));
+    let wide = scope(["a,b", "", "", "*"]);
+    let narrow = scope(["a", "", "", "*"]);
     let mut state = latest();
     let mut file = listing("north", stated(wide.clone()));
     file.members.push(WantedMember { quota: Some(SMALL_QUOTA), ..named("north") });
