@@ -70,6 +70,11 @@ impl Node {
         let instance = instance.map(|id| instance_id(id.to_str().unwrap_or_default())).transpose()?;
         let role = self.role_of(request)?;
         let caller = Caller { id: peer.id.clone(), role, operator, peer, instance, permission };
+
+        let is_revocable = caller.operator.as_ref().is_some_and(|operator| *operator != Operator::RootHolder);
+        if is_revocable && !permission.only_reads() {
+            self.until_restore_is_confirmed().await?;
+        }
         self.check(&caller).await?;
         Ok(caller)
     }

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use hub_state::{Action, FeatureLevel, Operator, Outcome, State};
+use hub_state::{Action, FeatureLevel, Outcome, State};
 use identity::Credentials;
-use mesh::model::{MeshId, SpiffeId};
+use mesh::model::MeshId;
 use tonic::Status;
 
 use crate::consensus::Consensus;
@@ -48,17 +48,17 @@ impl Node {
 
     /// See [`Consensus::propose`].
     pub(crate) async fn propose(&self, actor: String, action: Action) -> Result<Outcome, Status> {
-        self.hold_back(&actor, &action).await?;
+        if matches!(action, Action::JoinUnattended { .. }) {
+            self.until_restore_is_confirmed().await?;
+        }
         self.consensus().propose(actor, action).await
     }
 
     /// Holds back what a revoked credential or a removed member could do to a restored hub, until a member has reported
     /// the later decisions (ADR 56).
-    async fn hold_back(&self, actor: &str, action: &Action) -> Result<(), Status> {
+    pub(crate) async fn until_restore_is_confirmed(&self) -> Result<(), Status> {
         let is_waiting = || self.replica().read(State::awaits_confirmation);
-        let operator = || actor.parse().ok().and_then(|id: SpiffeId| Operator::of(&id, &self.inner.mesh));
-        let is_revocable = || operator().is_some_and(|it| it != Operator::RootHolder);
-        if !is_waiting() || !(matches!(action, Action::JoinUnattended { .. }) || is_revocable()) {
+        if !is_waiting() {
             return Ok(());
         }
 

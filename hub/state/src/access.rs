@@ -35,6 +35,11 @@ impl Permission {
         }
     }
 
+    /// Whether calls with this permission change nothing. A backup does not count, because it has the hub's whole state.
+    pub fn only_reads(self) -> bool {
+        matches!(self, Self::ReadResources | Self::Inspect)
+    }
+
     /// Checks an agent or a node. For operators, see [`State::authorize_operator`].
     pub fn check_component(self, role: &Role) -> Result<(), AccessDenied> {
         match (role, self) {

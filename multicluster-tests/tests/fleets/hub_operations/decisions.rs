@@ -51,7 +51,12 @@ async fn an_eviction_a_revoked_credential_and_a_new_site_return_without_a_comman
     run_on(scenario, "kill", &["hub-1", "east/agent", "west/agent"]).await;
     scenario.ok(&["hub", "restore", &backup]).await;
     let create_token = ["--operator", &stolen, "token", "create", "--cluster", "thief"];
-    assert_says(&scenario.fails(&create_token).await, "the hub was restored, and no member has reported");
+    let copy = scenario.test_file("stolen.backup").display().to_string();
+    let raise_level = ["--operator", &stolen, "hub", "feature-level", "--raise"];
+    let take_backup = ["--operator", &stolen, "hub", "backup", &copy];
+    for command in [&create_token[..], &raise_level, &take_backup] {
+        assert_says(&scenario.fails(command).await, "the hub was restored, and no member has reported");
+    }
 
     step("the member without a scope returns");
     run_on(scenario, "start", &["east/agent"]).await;
