@@ -46,9 +46,9 @@ pub use mcs::{
     needs_free_name, unmeshed,
 };
 pub use parse::{
-    FILE_MAX, Purpose, Reading, Rejected, Validation, admit_served, decode, is_manifest_name, is_of_other_kind,
-    parse_manifests, parse_served, parse_untyped, read_field, read_manifests, read_manifests_with, split_json,
-    too_large, yaml_options,
+    FILE_MAX, Purpose, Reading, Rejected, Validation, admit_served, decode, explain_yaml_error, is_manifest_name,
+    is_of_other_kind, parse_manifests, parse_served, parse_untyped, read_field, read_manifests, read_manifests_with,
+    split_json, too_large, yaml_options,
 };
 pub use parsed::{OptionalField, Parsed, Syntax, texts};
 pub use patterns::{CostlyPattern, costly_pattern};

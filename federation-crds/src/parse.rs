@@ -25,7 +25,7 @@ pub use rejected::Rejected;
 pub use salvage::read_field;
 pub use served::{admit_served, parse_served};
 pub use text::{FILE_MAX, decode, is_manifest_name, too_large};
-pub use values::yaml_options;
+pub use values::{explain_yaml_error, yaml_options};
 
 /// What manifests are read for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

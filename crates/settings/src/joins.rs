@@ -97,7 +97,8 @@ pub fn listed_clusters(entries: &[JoinEntry]) -> Result<Vec<ListedCluster>, Inva
 /// Checks entries that are added to the `kept` ones, which have other names. Returns only the added entries.
 pub fn listed_beside(kept: &[ListedCluster], entries: &[JoinEntry]) -> Result<Vec<ListedCluster>, InvalidField> {
     if kept.len() + entries.len() > ENTRIES_MAX {
-        let hint = "remove the entries of clusters that have joined; they stay members";
+        let hint =
+            "move clusters that have joined from `joins` to `members` in the mesh file, and apply it with --prune";
         return Err(InvalidField::new("joins", format!("more than {ENTRIES_MAX} entries"), hint));
     }
 

@@ -54,7 +54,7 @@ fn is_joined(text: &str) -> bool {
 fn parse(text: &str, options: serde_saphyr::Options) -> Result<Vec<Value>, (usize, ValidationError)> {
     let mut value: Value = serde_saphyr::from_str_with_options(text, options).map_err(|error| {
         let line = error.location().map_or(0, |location| location.line().saturating_sub(1) as usize);
-        (line, explain(error.without_snippet()))
+        (line, explain_yaml_error(&error))
     })?;
     restore_addresses(&mut value);
     let mut objects = Vec::new();
@@ -88,8 +88,13 @@ fn normalize(object: &mut Value) {
     }
 }
 
-fn explain(error: &serde_saphyr::Error) -> ValidationError {
+/// Describes why a document cannot be read, without the parser's advice to programmers.
+pub fn explain_yaml_error(error: &serde_saphyr::Error) -> ValidationError {
+    let error = error.without_snippet();
     match error {
+        serde_saphyr::Error::MultipleDocuments { .. } => {
+            ValidationError::new("has several YAML documents", "remove `---` and everything after it")
+        }
         serde_saphyr::Error::Budget { breach: BudgetBreach::Nodes { .. }, .. } => ValidationError::new(
             format!("has more than {NODES_MAX} keys and values"),
             "split it into several documents",

@@ -115,7 +115,7 @@ pub enum Refusal {
         cluster: ClusterName,
     },
     /// The cluster is the only exporter of services.
-    #[error("only {cluster} exports {services}{}; hint: export them elsewhere first, or leave with --force", more(*.count))]
+    #[error("only {cluster} exports {services}{}; hint: export them elsewhere first, or pass --force", more(*.count))]
     LastExporter {
         /// The cluster that is leaving.
         cluster: ClusterName,

@@ -122,7 +122,8 @@ impl Planned {
 
 fn parse_yaml(text: &str) -> Result<Value> {
     let document: Value = serde_saphyr::from_str_with_options(text, federation_crds::yaml_options())
-        .map_err(|error| Hint::error(format!("it is not valid YAML: {}", error.without_snippet()), FILE_HINT))?;
+        .map_err(|error| federation_crds::explain_yaml_error(&error))
+        .map_err(|error| Hint::error(format!("it {}", error.message), error.hint))?;
 
     match document {
         Value::Object(_) => Ok(document),
@@ -187,7 +188,8 @@ mod tests {
     #[test]
     fn a_file_that_is_empty_or_ambiguous_is_rejected() {
         for text in ["", "# nothing\n", "- a\n", "mesh: a\nmesh: b\n", "mesh: a\n---\nmesh: b\n", "peers: [*]\n"] {
-            assert!(crate::failure::describe(&parse_yaml(text).unwrap_err()).contains("\nhint: "), "{text}");
+            let error = crate::failure::describe(&parse_yaml(text).unwrap_err());
+            assert!(error.contains("\nhint: ") && !error.contains("Options") && !error.contains("from_"), "{error}");
         }
     }
 }

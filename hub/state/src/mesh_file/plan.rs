@@ -109,7 +109,7 @@ impl State {
         }
 
         for (cluster, named) in &names {
-            let scope = planner.compare_scope(cluster, named.scope);
+            let scope = planner.compare_scope(cluster, named.scope)?;
             if let Some(entry) = named.entry {
                 planner.compare_entry(JoinEntry { scope, ..entry.clone() });
             }
@@ -206,15 +206,25 @@ impl Planner<'_> {
     }
 
     /// Returns the scope that the name has afterwards; `None` for all rights.
-    fn compare_scope(&mut self, cluster: &ClusterName, wanted: Option<&WantedScope>) -> Option<Scope> {
+    fn compare_scope(
+        &mut self,
+        cluster: &ClusterName,
+        wanted: Option<&WantedScope>,
+    ) -> Result<Option<Scope>, PlanError> {
         let current = self.state.scope_in_file(cluster);
-        let Some(WantedScope { scope, keeps_peers }) = wanted else { return current };
+        let Some(WantedScope { scope, keeps_peers }) = wanted else { return Ok(current) };
 
         let before = current.clone().unwrap_or_else(Scope::unrestricted);
         let peers = if *keeps_peers { &before.peers } else { &scope.peers };
         let after = Scope { peers: peers.clone(), ..scope.clone() };
         if before.excess_over(&after).is_none() && after.excess_over(&before).is_none() {
-            return current;
+            return Ok(current);
+        }
+
+        // The change would be newer than a narrower list that a member has yet to bring back.
+        if *keeps_peers && self.state.awaits_confirmation() {
+            let why = format!("the hub was restored, so its list of the peers of {cluster} may be outdated");
+            return Err(PlanError::new("scope.peers", why, "state the peers, or wait for `hubctl hub decisions`"));
         }
 
         self.warn_of_unknown_peers(cluster, &after);
@@ -227,7 +237,7 @@ impl Planner<'_> {
         if is_member || self.state.join_entry(cluster).is_some() {
             self.plan.differences.push(Difference::Scope { cluster: cluster.clone(), before, after });
         }
-        restriction
+        Ok(restriction)
     }
 
     fn warn_of_unknown_peers(&mut self, cluster: &ClusterName, scope: &Scope) {

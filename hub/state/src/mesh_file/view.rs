@@ -30,6 +30,9 @@ pub struct MemberView {
     pub scope: Option<Scope>,
     /// Its limits that are not the defaults.
     pub quota: QuotaOverrides,
+    /// Whether it has yet to join. Its join must change the version, or a plan could remove a member that nobody saw.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_awaited: bool,
 }
 
 impl MeshView {
@@ -66,6 +69,7 @@ impl State {
             cluster: cluster.clone(),
             scope: self.scope_in_file(cluster),
             quota: self.quota_overrides(cluster),
+            is_awaited: self.is_awaited(cluster),
         };
         MeshView { joins, members: names.into_iter().map(member).collect() }
     }

@@ -3,7 +3,7 @@
 use mesh::model::{ClusterName, TrustDomain};
 
 use super::apply_context::ApplyContext;
-use super::serials;
+use super::{join_entries, serials};
 use crate::command::Join;
 use crate::feature_level::FeatureLevel;
 use crate::key_range;
@@ -69,6 +69,7 @@ pub(super) fn remove(context: &mut ApplyContext<'_>, cluster: &ClusterName) {
     {
         reserve(context, cluster, &record);
         if let Some(scope) = context.state().scope_of_name(cluster).cloned() {
+            join_entries::narrow(context, cluster, &scope.scope);
             context.put_record(Record::FormerScope { cluster: cluster.clone(), scope });
         }
         context.delete_record(RecordKey::Checkpoints(cluster.clone()));

@@ -36,7 +36,8 @@ pub(super) fn apply(context: &mut ApplyContext<'_>, join: &Join, now_ms: u64) ->
     check_bundle(join)?;
     check_members(context, join)?;
     serials::accept(context, &Key::Bundle(join.cluster.clone()), join.bundle.content.serial)?;
-    scopes::count_join(context, join);
+    let limit = scopes::limit_of_join(context.state(), join);
+    scopes::count_join(context, &join.cluster, limit.as_ref());
     if context.state().is_versioned() {
         check_second_join(context.state(), join)?;
         former_members::claim_names(context, join)?;
@@ -49,7 +50,8 @@ pub(super) fn apply(context: &mut ApplyContext<'_>, join: &Join, now_ms: u64) ->
         key_fingerprint: join.key_fingerprint,
     };
     admit(context, &join.cluster, record, &join.bundle, now_ms);
-    let scope = scopes::apply_join(context, join, now_ms)?.map(|it| format!(", scope: {it}")).unwrap_or_default();
+    let scope = scopes::apply_join(context, join, limit, now_ms)?;
+    let scope = scope.map(|it| format!(", scope: {it}")).unwrap_or_default();
     Ok(CommandEffect::Changed(format!("join cluster {} ({}){scope}", join.cluster, join.trust_domain)))
 }
 

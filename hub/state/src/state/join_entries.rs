@@ -30,6 +30,16 @@ pub(super) fn put(context: &mut ApplyContext<'_>, entry: JoinEntry) {
     mark_changed(context);
 }
 
+/// Takes from the entry of a removed member the rights that the member had lost. The mesh file shows the entry from now on.
+pub(super) fn narrow(context: &mut ApplyContext<'_>, cluster: &ClusterName, last: &Scope) {
+    let Some(entry) = context.state().join_entry(cluster) else { return };
+    let listed = entry.scope.clone().unwrap_or_else(Scope::unrestricted);
+
+    if listed.excess_over(last).is_some() {
+        put(context, JoinEntry { scope: Some(listed.intersection(last)), ..entry.clone() });
+    }
+}
+
 /// Deletes an entry, and the quota that waits for its cluster.
 pub(super) fn delete(context: &mut ApplyContext<'_>, cluster: &ClusterName) {
     if context.state().cluster(cluster).is_none() {

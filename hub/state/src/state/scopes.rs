@@ -73,18 +73,29 @@ pub(super) fn check_join(state: &State, Join { cluster, token_id, .. }: &Join) -
     })
 }
 
+/// The most rights that a join gives: those of its token, and for a new member also those of its join entry.
+pub(super) fn limit_of_join(state: &State, Join { cluster, token_id, .. }: &Join) -> Option<Scope> {
+    let entry = state.join_entry(cluster).filter(|_| state.cluster(cluster).is_none());
+    let limits = [state.token_scope(token_id), entry.and_then(|it| it.scope.as_ref())];
+
+    limits.into_iter().flatten().cloned().reduce(|all, limit| all.intersection(&limit))
+}
+
 /// Counts the join of a name that had all rights. No backup gives rights to a new name.
-pub(super) fn count_join(context: &mut ApplyContext<'_>, Join { cluster, token_id, .. }: &Join) {
-    let state = context.state();
-    if state.has_all_rights(cluster) && state.token_scope(token_id).is_some_and(Scope::restricts) {
+pub(super) fn count_join(context: &mut ApplyContext<'_>, cluster: &ClusterName, limit: Option<&Scope>) {
+    if context.state().has_all_rights(cluster) && limit.is_some_and(Scope::restricts) {
         restrictions::count(context, 1);
     }
 }
 
 /// A join only narrows the scope that its name has. Returns the result.
-pub(super) fn apply_join(context: &mut ApplyContext<'_>, join: &Join, now_ms: u64) -> Result<Option<Scope>, Refusal> {
+pub(super) fn apply_join(
+    context: &mut ApplyContext<'_>,
+    join: &Join,
+    limit: Option<Scope>,
+    now_ms: u64,
+) -> Result<Option<Scope>, Refusal> {
     let earlier = context.state().scope_of_name(&join.cluster).cloned();
-    let of_token = context.state().token_scope(&join.token_id).cloned();
     context.delete_record(RecordKey::FormerScope(join.cluster.clone()));
     if let Some(earlier) = &earlier {
         context.change_details(&join.cluster, |details| details.scope = Some(earlier.clone()))?;
@@ -93,8 +104,8 @@ pub(super) fn apply_join(context: &mut ApplyContext<'_>, join: &Join, now_ms: u6
     let set_at_ms =
         if is_restored { ScopeRecord::RESTORED_MS } else { next_time(context.state(), &join.cluster, now_ms) };
     let earlier = earlier.map(|record| record.scope);
-    let Some(of_token) = of_token else { return Ok(earlier) };
-    let scope = of_token.intersection(&earlier.unwrap_or_else(Scope::unrestricted));
+    let Some(limit) = limit else { return Ok(earlier) };
+    let scope = limit.intersection(&earlier.unwrap_or_else(Scope::unrestricted));
     replace(context, &join.cluster, ScopeRecord { scope: scope.clone(), set_at_ms })?;
     Ok(Some(scope))
 }

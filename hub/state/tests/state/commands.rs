@@ -359,7 +359,7 @@ fn a_cluster_leaves_in_two_steps_and_its_name_is_free_again() {
     let surprise = apply(&mut state, operator(LeaveStep::Withdraw, false)).outcome.unwrap_err();
     assert_eq!(
         surprise.to_string(),
-        "only east exports default/web; hint: export them elsewhere first, or leave with --force"
+        "only east exports default/web; hint: export them elsewhere first, or pass --force"
     );
     revision(exports(&mut state, "west", "default/web", "2"));
     let foreign = leave("east", Role::Agent(cluster("west")), LeaveStep::Withdraw, true);

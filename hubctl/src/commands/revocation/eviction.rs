@@ -22,6 +22,12 @@ const QUESTION_DEADLINE: Duration = Duration::from_secs(2);
 /// The hub of the clusters that store a revocation. A revocation works without a credential, and without the hub.
 pub(super) struct Hub(Context);
 
+enum Eviction {
+    Complete,
+    /// Only the mesh file can withdraw the entry of a cluster that has not joined, or the next `apply` would bring it back.
+    StillListed,
+}
+
 impl Hub {
     /// Sends nothing yet. Clusters that were named may be the first to tell which mesh is meant.
     pub(super) fn of(context: &Context, members: &Members) -> Self {
@@ -41,10 +47,13 @@ impl Hub {
         known_members(self.client().await.map_err(|error| error.to_string())).await
     }
 
-    /// Whether the cluster is a member, has a token, or has left recently; `None` if the hub does not answer soon.
+    /// Whether the cluster is a member, may join, or has left recently; `None` if the hub does not answer soon.
     pub(super) async fn knows(&self, cluster: &ClusterName) -> Option<bool> {
         let hub = self.client().await.ok()?.with_deadline(QUESTION_DEADLINE);
-        if is_member(&hub, cluster).await.ok()? || !unused_tokens(&hub, cluster).await.ok()?.is_empty() {
+        if is_member(&hub, cluster).await.ok()?
+            || !unused_tokens(&hub, cluster).await.ok()?.is_empty()
+            || is_awaited(&hub, cluster).await.ok()?
+        {
             return Some(true);
         }
 
@@ -54,7 +63,7 @@ impl Hub {
 
     /// Ends the cluster's unused tokens and its membership. A second call continues where the first has stopped.
     pub(super) async fn evict(&self, cluster: &ClusterName) -> Result<()> {
-        self.try_to_evict(cluster).await.map_err(|error| {
+        let eviction = self.try_to_evict(cluster).await.map_err(|error| {
             let cause = format!("{error:#}");
             let message = format!(
                 "{cluster} was not evicted from the hub, so members without the revocation trust it: {}",
@@ -63,10 +72,20 @@ impl Hub {
             let hint = "run the command again when the hub is reachable, with an administrator's credential for this \
                         mesh in --operator; to revoke a cluster that stays a member, pass --keep-member";
             Hint::error(message, hint)
-        })
+        })?;
+
+        match eviction {
+            Eviction::Complete => Ok(()),
+            Eviction::StillListed => Err(Hint::error(
+                format!(
+                    "{cluster} can still join through its entry, and members without the revocation would trust it"
+                ),
+                "delete it from the mesh file, and run `hubctl mesh apply --prune`",
+            )),
+        }
     }
 
-    async fn try_to_evict(&self, cluster: &ClusterName) -> Result<()> {
+    async fn try_to_evict(&self, cluster: &ClusterName) -> Result<Eviction> {
         let hub = self.client().await?;
 
         // Tokens first: one that is used meanwhile then makes a member, which the next step finds.
@@ -75,9 +94,12 @@ impl Hub {
             note(&format!("the unused token {} for {cluster} is revoked", token.id));
         }
 
+        if is_awaited(&hub, cluster).await? {
+            return Ok(Eviction::StillListed);
+        }
         if !is_member(&hub, cluster).await? {
             note(&format!("{cluster} is not a member of the hub"));
-            return Ok(());
+            return Ok(Eviction::Complete);
         }
 
         // Both steps of leaving, without the pause that lets requests finish.
@@ -92,7 +114,7 @@ impl Hub {
             }
         }
         note(&format!("{cluster} is removed from the hub, and needs a new token to return"));
-        Ok(())
+        Ok(Eviction::Complete)
     }
 
     async fn client(&self) -> Result<HubClient> {
@@ -102,6 +124,12 @@ impl Hub {
 
 async fn is_member(hub: &HubClient, cluster: &ClusterName) -> Result<bool> {
     Ok(member_names(hub).await?.iter().any(|name| name == cluster.as_str()))
+}
+
+/// Whether a cluster has a join entry, and has yet to join.
+async fn is_awaited(hub: &HubClient, cluster: &ClusterName) -> Result<bool> {
+    let entries = hub.list_join_entries().await?.entries;
+    Ok(entries.iter().any(|entry| entry.cluster == cluster.as_str() && entry.state == "waiting"))
 }
 
 async fn unused_tokens(hub: &HubClient, cluster: &ClusterName) -> Result<Vec<TokenInfo>> {

@@ -69,6 +69,12 @@ async fn a_file_narrows_widens_and_removes_a_member() {
     expect(scenario, "diff", &original, 0, "version: ").await;
     assert!(!scenario.ok(&["audit"]).await.contains("undrain"));
 
+    step("a revocation does not succeed while an entry admits the cluster");
+    let entry = "joins: [{cluster: north, issuer: 'https://north.invalid', scope: unrestricted}]";
+    expect(scenario, "apply -y", &format!("mesh: demo\n{entry}\n"), 0, "+ join entry north").await;
+    let refused = scenario.fails(&["trust", "revoke", "north"]).await;
+    assert!(refused.contains("north can still join through its entry"), "{refused}");
+
     step("a removal needs --prune, consent, and here --force");
     let without_west = "mesh: demo\nmembers: [{cluster: east}]\n";
     expect(scenario, "diff", without_west, 1, "? member west").await;

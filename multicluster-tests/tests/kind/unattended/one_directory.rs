@@ -61,6 +61,7 @@ async fn three_clusters_are_set_up_rebuilt_and_narrowed_from_one_directory() {
     assert!(diff.starts_with("~ scope east: "), "{diff}");
     let version = diff.split_whitespace().last().expect("the diff ends with its version");
     scenario.sh(&typed(&format!("hubctl mesh apply -f mesh.yaml --if-version {version} -y"))).await;
+    scenario.until(&format!("{from_east} || echo denied"), "denied").await;
     scenario
         .assert_fails(&from_east, &[UNRESOLVED, NO_DESTINATION, "returned error: 403", "returned error: 503"])
         .await;

@@ -80,6 +80,20 @@ fn backup_and_later() -> (State, State) {
 }
 
 #[test]
+fn a_mesh_file_does_not_confirm_the_peers_of_a_backup() {
+    let (backup, _) = backup_and_later();
+    let plan = |state: &State, keeps_peers| {
+        let scope = Some(hub_state::WantedScope { scope: scope(["a", "", "", "*"]), keeps_peers });
+        let members = vec![hub_state::WantedMember { cluster: cluster("acme"), scope, quota: None }];
+        state.plan_mesh(&hub_state::WantedMesh { joins: Vec::new(), members }, hub_state::Omitted::Kept)
+    };
+    let waiting = restored(&backup, Grants::OnceConfirmed);
+
+    assert!(plan(&waiting, true).unwrap_err().to_string().starts_with("scope.peers: the hub was restored"));
+    assert!(plan(&waiting, false).is_ok() && plan(&backup, true).is_ok());
+}
+
+#[test]
 fn what_takes_rights_returns_at_once_and_what_gives_rights_waits_for_a_member_without_a_scope() {
     let (backup, later) = backup_and_later();
     let mut state = restored(&backup, Grants::OnceConfirmed);

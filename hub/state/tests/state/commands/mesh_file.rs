@@ -142,6 +142,40 @@ fn an_entry_has_the_scope_of_its_cluster_before_and_after_the_join() {
 }
 
 #[test]
+fn a_token_gives_no_more_than_the_entry_and_a_removal_widens_nothing() {
+    let wide = scope(["a,b", "", "", "*"]);
+    let narrow = scope(["a", "", "", "*"]);
+    let north = cluster("north");
+    let mut state = latest();
+    apply_file(&mut state, &listing("north", stated(wide.clone())), Omitted::Kept);
+
+    member(&mut state, "north");
+    let given = state.scope_of_name(&north).unwrap().clone();
+    assert_eq!(given.scope, wide);
+
+    let narrowing =
+        Action::SetScope { cluster: north.clone(), scope: narrow.clone(), replaces_set_at_ms: given.set_at_ms };
+    for step in [narrowing].into_iter().chain(departure("north")) {
+        revision(apply(&mut state, step));
+    }
+    assert_eq!(state.scope_in_file(&north), Some(narrow));
+}
+
+#[test]
+fn the_join_of_a_cluster_with_a_quota_outdates_a_plan() {
+    let mut state = latest();
+    let mut file = listing("north", stated(Scope::unrestricted()));
+    file.members.push(WantedMember { quota: Some(SMALL_QUOTA), ..named("north") });
+    apply_file(&mut state, &file, Omitted::Kept);
+    let planned = update(&state, &members(["east", "west2"].map(named)), Omitted::Pruned);
+
+    revision(join_as(&mut state, "joins:north", "north", None));
+
+    let refused = commit(&mut state, planned).outcome.unwrap_err();
+    assert!(refused.to_string().contains("has changed since the diff"), "{refused}");
+}
+
+#[test]
 fn a_join_that_was_verified_against_an_earlier_entry_is_rejected() {
     let mut state = latest();
     apply_file(&mut state, &listing("north", stated(Scope::default())), Omitted::Kept);
