@@ -12,8 +12,8 @@ use super::peers::Peers;
 use super::relay;
 use crate::tunnel::happy_eyeballs::first_to_connect;
 use crate::tunnel::opener::Opener;
-use crate::tunnel::quic::client_config;
 use crate::tunnel::quic::renewal::QuicRenewals;
+use crate::tunnel::quic::{client_config, failure};
 use crate::tunnel::tcp::{Connector, Dialled};
 
 pub(super) async fn establish(
@@ -78,7 +78,8 @@ pub(crate) async fn quic(
     let connect = |address| async move {
         let renewal = Renewal::prepare(credentials);
         let connecting = endpoint.connect_with(config.clone(), address, DUMMY_SERVER_NAME);
-        let connection = connecting.map_err(|error| error.to_string())?.await.map_err(|error| error.to_string())?;
+        let connection =
+            connecting.map_err(|error| error.to_string())?.await.map_err(|error| failure::describe(&error))?;
         let mut peer = identity::quic_peer(&connection).map_err(|error| error.to_string())?;
         let renewals = QuicRenewals::bind(renewal, &connection, &mut peer)?;
         Ok((connection, peer, renewals))

@@ -11,6 +11,7 @@ use proxy::io::stream::Io;
 use proxy::transport::renewal::Renewing;
 use quinn::VarInt;
 
+use super::quic::failure;
 use super::quic::loss_probing::loss_probe;
 use super::settings::TunnelSettings;
 use super::stream::{ConnectionFlows, TunnelIo};
@@ -120,7 +121,7 @@ impl Opener {
     /// Resolves with the reason when the connection has ended.
     pub(crate) async fn closed(&self) -> String {
         match self {
-            Self::Quic(connection) => connection.closed().await.to_string(),
+            Self::Quic(connection) => failure::describe(&connection.closed().await),
             Self::Tcp { hbone, .. } => {
                 hbone.closed().await;
                 "the TCP connection ended".to_owned()

@@ -1,6 +1,7 @@
 //! The QUIC endpoints: transport parameters for a WAN, large socket buffers, and resets that survive a restart.
 
 mod exiting;
+pub(crate) mod failure;
 mod joined_sends;
 pub(super) mod loss_probing;
 mod min_rtt;

@@ -141,7 +141,7 @@ pub(super) async fn clusters(context: &Context) -> Result<u8> {
     let installation = context.readable_clusters().await?;
     let (resources, summaries, observations) =
         tokio::join!(read(context), Box::pin(summaries::read(context)), reachability::observe(&installation.clusters));
-    let mut rows = member_rows(&resources?, observations, &summaries)?;
+    let mut rows = member_rows(&resources?, observations, &summaries::or_warn(summaries))?;
     for row in &mut rows {
         row.unreadable =
             installation.unreadable.iter().find(|it| it.cluster == row.cluster).map(|it| it.message.clone());

@@ -42,8 +42,10 @@ pub(super) async fn run(context: &Context, client_only: bool) -> Result<u8> {
     let mut rows = Vec::new();
     if !client_only {
         let (queried, reported) = tokio::join!(Box::pin(of_clusters(context)), Box::pin(of_members(context)));
-        let is_queried = |row: &Row| queried.iter().any(|it| it.cluster == row.cluster);
-        let reported = Vec::from_iter(reported.into_iter().filter(|row| !is_queried(row)));
+        let is_known = |row: &Row| {
+            queried.iter().any(|it| it.cluster == row.cluster && (it.version.is_some() || row.version.is_none()))
+        };
+        let reported = Vec::from_iter(reported.into_iter().filter(|row| !is_known(row)));
         rows.extend(queried.into_iter().chain(reported));
     }
 
@@ -86,10 +88,12 @@ async fn count_versions(cluster: &Cluster) -> BTreeMap<(&'static str, Option<Str
 async fn of_members(context: &Context) -> Vec<Row> {
     let Some(client) = context.read_operator().ok().and_then(|it| it.client().ok()) else { return Vec::new() };
     let (members, summaries) = tokio::join!(known_members(Ok(client.clone())), summaries::read_from(client));
-    if members.is_none() && summaries.is_empty() {
+    if members.is_none() && summaries.as_ref().ok().is_none_or(Summaries::is_empty) {
         note("warning: the hub did not list its members, so some may be missing\nhint: run `hubctl hub status`");
+        return Vec::new();
     }
 
+    let summaries = summaries::or_warn(summaries);
     let members = members.unwrap_or_else(|| summaries.keys().cloned().collect());
     members.iter().flat_map(|member| of_summary(member, &summaries)).collect()
 }

@@ -91,7 +91,7 @@ async fn console_of_viewer(scenario: &KindScenario) -> Console {
         scenario.kubectl_apply(cluster, VIEWER).await;
     }
 
-    let kubeconfig = r#"mkdir "$XDG_CONFIG_HOME/viewer"
+    let kubeconfig = r#"mkdir -p "$XDG_CONFIG_HOME/viewer"
         copy=$XDG_CONFIG_HOME/viewer/kubeconfig
         cp "$KUBECONFIG" "$copy"
         for cluster in east west; do

@@ -25,10 +25,11 @@ export function claimedProblems(summary: Summary | null | undefined, nowMs: numb
   const about = (what: string, peers: string[]) => peers.length > 0 && `${what} ${someNames(peers)}`;
 
   const problems = [
+    summary.versions.every((it) => it.component !== "gateway") && "runs no gateway",
     about("cannot reach", unreachable),
     about("has not accepted", notAccepted),
     about("rejects facts of", rejectedFactsOf),
-    omittedPeers > 0 && `has problems with ${plural(omittedPeers, "other peer")}`,
+    omittedPeers > 0 && `has no room to report on ${plural(omittedPeers, "other peer")}`,
     rejectedObjectCount > 0 && `rejects ${plural(rejectedObjectCount, "object")}`,
     caExpiresAtMs > 0 &&
       caExpiresAtMs - nowMs < CA_WARNING_MS &&

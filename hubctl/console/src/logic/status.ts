@@ -26,9 +26,13 @@ export interface ClusterStatus {
 }
 
 /** Whether a cluster runs and is reached, without what an operator has done to it. */
-export function clusterState({ state, unreachableFrom, revokedBy }: Cluster): ClusterStatus {
-  if (revokedBy?.length) return { text: "revoked", tone: "bad" };
-  return { text: state, tone: state === "live" && unreachableFrom.length > 0 ? "warn" : STATE_TONES[state] };
+export function clusterState({ state, unreachableFrom, revokedBy, notAcceptedBy }: Cluster): ClusterStatus {
+  if (state !== "live")
+    return revokedBy?.length ? { text: "revoked", tone: "bad" } : { text: state, tone: STATE_TONES[state] };
+
+  // Any member can claim these, which must not hide that the others reach the cluster.
+  const isDisputed = [unreachableFrom, revokedBy, notAcceptedBy].some((members) => members?.length);
+  return { text: state, tone: isDisputed ? "warn" : STATE_TONES[state] };
 }
 
 /** The state of a cluster, followed by its copy and its drain. `live` is left out if anything follows. */

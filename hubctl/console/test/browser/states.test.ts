@@ -5,7 +5,7 @@ import { test } from "node:test";
 import type { Cluster } from "../../src/api";
 import { type Box, overlap } from "../../src/logic/routing";
 import { card, hasRows, notice, panel, screenshot, shows, tile } from "../support/browser";
-import { generate, link, member, mesh, summary } from "../support/generated";
+import { generate, link, member, mesh, running, summary } from "../support/generated";
 import { generatedSite } from "../support/site";
 
 const EMPTY = generate({ clusters: 0, services: 0 });
@@ -50,7 +50,7 @@ test("a card has room for a long name and all of its states, and a long scope hi
 
 /** A site as the hub alone describes it. Each hundred has one that is dead, one without a summary, and one that is old. */
 function site(index: number): Cluster {
-  const old = summary({ versions: [{ component: "agent", version: "0.6.1", processes: 1 }] });
+  const old = summary({ versions: running("0.6.1") });
   const kinds: Partial<Cluster>[] = [{ state: "dead" }, { state: "unknown" }, { summary: old }];
   return member(`site-${index}`, { connected: false, ...(kinds[index % 100] ?? { summary: summary() }) });
 }

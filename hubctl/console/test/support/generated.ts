@@ -113,9 +113,13 @@ export function member(cluster: string, overrides: Partial<Cluster> = {}): Clust
   return { cluster, trustDomain, state: "live", unreachableFrom: [], connected: true, ...overrides };
 }
 
+/** An agent and a gateway of one version. */
+export const running = (version: string) =>
+  ["agent", "gateway"].map((component) => ({ component, version, processes: 1 }));
+
 export function summary(overrides: Partial<Summary> = {}): Summary {
   return {
-    ...{ ageMs: 4000, versions: [{ component: "agent", version: "0.7.0", processes: 1 }], caExpiresAtMs: 0 },
+    ...{ ageMs: 4000, versions: running("0.7.0"), caExpiresAtMs: 0 },
     ...{ unreachable: [], notAccepted: [], rejectedFactsOf: [], omittedPeers: 0 },
     ...{ rejectedObjects: [], rejectedObjectCount: 0 },
     ...overrides,

@@ -8,7 +8,7 @@ import { allLinks } from "../../src/logic/links";
 import { claimedProblems, listMembers, lostByState, type MemberFilter, someNames } from "../../src/logic/members";
 import { withoutDeadEndpoints } from "../../src/logic/services";
 import { byName } from "../../src/logic/status";
-import { edge, link, member, summary } from "../support/generated";
+import { edge, link, member, running, summary } from "../support/generated";
 
 const NOW = 1_800_000_000_000;
 const DAY = 86_400_000;
@@ -80,7 +80,8 @@ test("a summary's problems are short phrases", () => {
     [{ caExpiresAtMs: NOW - 3 * DAY }, ["CA expired 3 days ago"]],
     [{ unreachable: ["a", "b", "c", "d", "e"] }, ["cannot reach a, b, c and 2 more"]],
     [{ notAccepted: ["a"], rejectedObjectCount: 7 }, ["has not accepted a", "rejects 7 objects"]],
-    [{ rejectedFactsOf: ["a"], omittedPeers: 1 }, ["rejects facts of a", "has problems with 1 other peer"]],
+    [{ rejectedFactsOf: ["a"], omittedPeers: 1 }, ["rejects facts of a", "has no room to report on 1 other peer"]],
+    [{ versions: [] }, ["runs no gateway"]],
   ];
   for (const [changes, expected] of cases) assert.deepEqual(claimedProblems(summary(changes), NOW), expected);
   assert.deepEqual(claimedProblems(null, NOW), []);
@@ -88,7 +89,7 @@ test("a summary's problems are short phrases", () => {
 });
 
 test("members are listed by urgency, and filtered by state, name and version", () => {
-  const versions = [{ component: "agent", version: "0.6.1", processes: 1 }];
+  const versions = running("0.6.1");
   const clusters = [
     member("a", { summary: summary({ versions }) }),
     member("b", { state: "unknown" }),

@@ -19,6 +19,8 @@ test("a member is healthy only without a copy, a drain or an evacuation", () => 
     [{ state: "rejected" }, "bad rejected"],
     [{ state: "rejected", revokedBy: ["b"] }, "bad revoked"],
     [{ unreachableFrom: ["b"] }, "warn live"],
+    [{ revokedBy: ["b"] }, "warn live"],
+    [{ notAcceptedBy: ["b"] }, "warn live"],
     [{ drain: "40 % of its share, over 5 min" }, "warn draining"],
     [{ drain: "drained, since 5 s ago" }, "warn drained"],
     [{ drain: "evacuating: 40 % of its share, over 5 min" }, "warn evacuating"],

@@ -6,9 +6,9 @@ use std::future::ready;
 use super::probe::{Check, Verdict};
 use super::versions;
 use crate::commands::mesh::format_relative_time;
+use crate::commands::mesh::reachability::{Observations, Observed};
 use crate::commands::mesh::summaries::{Summaries, Summary};
 use crate::commands::scope::enforcement::some_of;
-use crate::installation::Cluster;
 
 /// As in the alert about a cluster's CA.
 const CA_WARNING_MS: u64 = 30 * 86_400_000;
@@ -22,8 +22,9 @@ struct Problem {
 }
 
 /// A member without problems gets no row.
-pub(super) fn checks(summaries: &Summaries, queried: &[Cluster]) -> Vec<Check> {
-    let others = Vec::from_iter(summaries.iter().filter(|(name, _)| queried.iter().all(|it| it.name != **name)));
+pub(super) fn checks(summaries: &Summaries, queried: &Observations) -> Vec<Check> {
+    let has_answered = |name: &str| queried.get(name).is_some_and(Observed::has_answered);
+    let others = Vec::from_iter(summaries.iter().filter(|(name, _)| !has_answered(name)));
     if others.is_empty() {
         return Vec::new();
     }
@@ -49,6 +50,9 @@ fn problems(summary: &Summary, now_ms: u64) -> Vec<Problem> {
     let mut problems = Vec::new();
     let mut add = |row, detail: String| problems.push(Problem { row, detail: format!("it reports that {detail}") });
 
+    if summary.versions.iter().all(|it| it.component != "gateway") {
+        add("gateways", "no gateway is connected to its agent; hint: start its gateway, or see its log".to_owned());
+    }
     if summary.rejected_object_count > 0 {
         let more = (summary.rejected_object_count as usize).saturating_sub(summary.rejected_objects.len());
         let more = if more > 0 { format!(" and {more} more") } else { String::new() };
@@ -80,11 +84,13 @@ fn problems(summary: &Summary, now_ms: u64) -> Vec<Problem> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::commands::mesh::summaries::Processes;
 
     #[test]
     fn each_problem_has_a_row_and_a_healthy_member_has_none() {
         let now_ms = identity::now_ms();
-        let healthy = Summary { ca_expires_at_ms: now_ms + CA_WARNING_MS, ..Summary::default() };
+        let versions = vec![Processes { component: "gateway".to_owned(), version: "0.7.0".to_owned(), processes: 1 }];
+        let healthy = Summary { versions, ca_expires_at_ms: now_ms + CA_WARNING_MS, ..Summary::default() };
         assert!(problems(&healthy, now_ms).is_empty());
 
         let sick = Summary {
@@ -92,13 +98,14 @@ mod tests {
             rejected_object_count: 7,
             rejected_facts_of: vec!["west".to_owned()],
             omitted_peers: 3,
+            versions: Vec::new(),
             ..healthy
         };
         let found = problems(&sick, now_ms + 1);
         assert_eq!(
             Vec::from_iter(found.iter().map(|it| it.row)),
-            ["manifests", "facts of other clusters", "CA", "peers"]
+            ["gateways", "manifests", "facts of other clusters", "CA", "peers"]
         );
-        assert!(found[0].detail.starts_with(r#"it reports that it has rejected "a.yaml" and 6 more;"#), "{found:?}");
+        assert!(found[1].detail.starts_with(r#"it reports that it has rejected "a.yaml" and 6 more;"#), "{found:?}");
     }
 }

@@ -41,11 +41,17 @@ pub(super) async fn checks(context: &Context, installation: &Installation) -> Ve
     );
     imports.retain(|import| members::is_in_scope(&records, import));
 
+    // Other rows report a hub that does not answer at all.
+    if let (Ok(_), Err(error)) = (&leases, &summaries) {
+        checks.push(Check::judged("members: summaries", std::future::ready((Verdict::Fail, error.to_string()))));
+    }
+    let summaries = summaries.unwrap_or_default();
+
     checks.extend(Box::pin(members::checks(&records, &installation.clusters, leases.as_ref().ok())).await);
     checks.extend(Box::pin(members::restore_checks(context)).await);
     checks.extend(Box::pin(super::join_entries::checks(context, &records)).await);
     checks.extend(states::checks(installation, &standing, &leases, &summaries));
-    checks.extend(claims::checks(&summaries, &installation.clusters));
+    checks.extend(claims::checks(&summaries, &standing.observations));
     checks.extend(hosts);
     checks.extend(between_clusters(&installation.clusters, &imports, &standing));
     let of_clients = installation.clusters.iter().map(unmeshed_clients::checks);
@@ -86,7 +92,11 @@ fn between_clusters(clusters: &[Cluster], imports: &[Import], standing: &Standin
             );
         }
     }
-    for import in imports.iter().filter(|import| standing.revocation_between(&import.to, &import.from).is_none()) {
+
+    let is_meant_to_work = |import: &&Import| {
+        standing.revocation_between(&import.to, &import.from).is_none() && !standing.is_removed(&import.to)
+    };
+    for import in imports.iter().filter(is_meant_to_work) {
         let to = clusters.iter().find(|cluster| cluster.name == import.to);
         checks.extend(to.into_iter().flat_map(|to| requests::checks(import, to, &standing.observations)));
     }

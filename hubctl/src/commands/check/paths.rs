@@ -26,6 +26,10 @@ pub(super) fn check(
         return Check::judged(hop, ready((Verdict::Fail, why.to_owned())));
     }
 
+    if let Some(problem) = standing.problem(&cluster.name).filter(|_| standing.is_removed(&cluster.name)) {
+        return Check::judged(hop, ready((Verdict::Fail, problem)));
+    }
+
     let problem = standing.problem(remote).or_else(|| standing.problem(&cluster.name));
     let reaches = |from: &str, to: &str| standing.observations.get(from)?.reachable.get(to).copied();
     let may_call_out = reaches(remote, &cluster.name) != Some(false);

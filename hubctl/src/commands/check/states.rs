@@ -38,6 +38,8 @@ pub(super) fn checks(
     summaries: &Summaries,
 ) -> Vec<Check> {
     let mut observations = standing.observations.clone();
+    // A cluster that was removed still observes, but reaches nothing.
+    observations.retain(|from, _| !standing.is_removed(from));
     if let Ok(leases) = leases {
         reachability::add_claims(&mut observations, summaries, |name| leases.is_valid(name));
     }

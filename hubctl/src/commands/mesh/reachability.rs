@@ -43,6 +43,11 @@ impl Observed {
         self.has_running_gateway == Some(true)
     }
 
+    /// Whether any of its processes has answered `hubctl`.
+    pub(in crate::commands) fn has_answered(&self) -> bool {
+        self.trusted.is_some() || self.is_first_hand()
+    }
+
     fn distrusts(&self, cluster: &str) -> bool {
         self.not_accepted.contains(cluster) || self.revoked.iter().any(|revoked| revoked == cluster)
     }
@@ -71,11 +76,13 @@ impl fmt::Display for ClusterReachability {
 
         let mut parts = Vec::new();
         if !self.revoked_by.is_empty() {
-            parts.push(format!("revoked by {}", some_of(&self.revoked_by)));
+            // Any member can claim a revocation, which must not hide that the others reach the cluster.
+            let list = if self.state == MemberState::Live { &mut remarks } else { &mut parts };
+            list.push(format!("revoked by {}", some_of(&self.revoked_by)));
         }
         if !remarks.is_empty() {
             parts.push(format!("{} ({})", self.state, remarks.join("; ")));
-        } else if parts.is_empty() || !matches!(self.state, MemberState::Live | MemberState::Rejected) {
+        } else if parts.is_empty() || self.state != MemberState::Rejected {
             parts.push(self.state.to_string());
         }
         f.write_str(&parts.join("; "))
@@ -152,7 +159,7 @@ pub(in crate::commands) fn evaluate(
     let own = observations.get(cluster);
     let mut evidence = Evidence {
         has_valid_lease,
-        is_heard: own.is_some_and(|own| own.has_summary || own.trusted.is_some() || own.is_first_hand()),
+        is_heard: own.is_some_and(|own| own.has_summary || own.has_answered()),
         has_running_gateway: own.and_then(|own| own.has_running_gateway),
         ..Evidence::default()
     };
@@ -233,6 +240,15 @@ mod tests {
         let of_cloud = Summary { not_accepted: vec!["site".to_owned()], ..Summary::default() };
         let states = states(Observations::new(), [of_cloud, missing("cloud")], "");
         assert_eq!(states, ["live", "rejected (not accepted by cloud)"]);
+    }
+
+    #[test]
+    fn one_revocation_does_not_hide_that_others_reach_a_member() {
+        let of_north = Observed { reachable: [("cloud".to_owned(), true)].into(), ..Observed::default() };
+        let of_site = Summary { revoked: vec!["cloud".to_owned()], ..Summary::default() };
+
+        let states = states([("north".to_owned(), of_north)].into(), [Summary::default(), of_site], "");
+        assert_eq!(states, ["live (revoked by site)", "live"]);
     }
 
     #[test]

@@ -29,9 +29,8 @@ impl Standing {
     /// Why a cluster is cut off, with a hint.
     pub(in crate::commands) fn problem(&self, name: &str) -> Option<String> {
         let revoking = revoked_by(name, &self.observations).join(", ");
-        let is_member = self.members.as_ref().map(|members| members.iter().any(|member| member == name));
-        Some(match (revoking.as_str(), is_member) {
-            ("", Some(false)) if self.joined.iter().any(|cluster| cluster == name) => format!(
+        Some(match (revoking.as_str(), self.is_member(name)) {
+            ("", _) if self.is_removed(name) => format!(
                 "{name} is not a member of the mesh: it was removed, or the hub was restored from a backup taken before \
                  it joined; hint: join it again with `hubctl token create --cluster {name}`"
             ),
@@ -42,6 +41,15 @@ impl Standing {
             ),
             _ => format!("{name} is revoked by {revoking}; hint: `hubctl trust revocations` shows the reason"),
         })
+    }
+
+    /// Whether a cluster considers itself part of the mesh, while the hub does not.
+    pub(in crate::commands) fn is_removed(&self, name: &str) -> bool {
+        self.is_member(name) == Some(false) && self.joined.iter().any(|cluster| cluster == name)
+    }
+
+    fn is_member(&self, name: &str) -> Option<bool> {
+        self.members.as_ref().map(|members| members.iter().any(|member| member == name))
     }
 
     /// The revocation that stops traffic between two clusters, in both directions.

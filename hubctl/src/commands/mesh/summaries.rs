@@ -9,6 +9,7 @@ use mesh::CollectTree as _;
 use serde::Serialize;
 
 use crate::context::Context;
+use crate::output::note;
 
 /// A node waits up to two seconds for the other nodes.
 const TIMEOUT: Duration = Duration::from_secs(3);
@@ -42,19 +43,32 @@ pub(in crate::commands) struct Processes {
     pub(in crate::commands) processes: u32,
 }
 
-/// Asks the hub of a command. There are no summaries if it does not answer, or is of 0.6.0.
-pub(in crate::commands) async fn read(context: &Context) -> Summaries {
+/// The hub did not answer the question for summaries, so the states of members that `hubctl` cannot ask are unknown.
+#[derive(Debug, thiserror::Error)]
+#[error("the hub did not list the members' summaries: {0}; hint: run `hubctl hub status`")]
+pub(in crate::commands) struct Unlisted(String);
+
+/// Asks the hub of a command. There are no summaries without a credential for it, or if it is of 0.6.0.
+pub(in crate::commands) async fn read(context: &Context) -> Result<Summaries, Unlisted> {
     match context.hub() {
         Ok(client) => read_from(client).await,
-        Err(_) => Summaries::new(),
+        Err(_) => Ok(Summaries::new()),
     }
 }
 
 /// Like [`read`], with a given client.
-pub(in crate::commands) async fn read_from(client: HubClient) -> Summaries {
-    let listed = tokio::time::timeout(TIMEOUT, Box::pin(list(client.with_deadline(TIMEOUT)))).await;
-    let listed = listed.ok().and_then(Result::ok).unwrap_or_default();
-    listed.into_iter().map(|it| (it.cluster.clone(), Summary::from(it))).collect_tree()
+pub(in crate::commands) async fn read_from(client: HubClient) -> Result<Summaries, Unlisted> {
+    match tokio::time::timeout(TIMEOUT, Box::pin(list(client.with_deadline(TIMEOUT)))).await {
+        Ok(Ok(listed)) => Ok(listed.into_iter().map(|it| (it.cluster.clone(), Summary::from(it))).collect_tree()),
+        Ok(Err(error)) if error.code() == Some(Code::Unimplemented) => Ok(Summaries::new()),
+        Ok(Err(error)) => Err(Unlisted(hint::split(&error.to_string()).message.to_owned())),
+        Err(_) => Err(Unlisted(format!("no answer within {} s", TIMEOUT.as_secs()))),
+    }
+}
+
+/// Warns of summaries that could not be read, and continues without them.
+pub(in crate::commands) fn or_warn(read: Result<Summaries, Unlisted>) -> Summaries {
+    read.inspect_err(|error| note(&format!("warning: {error}"))).unwrap_or_default()
 }
 
 /// During an upgrade, only some nodes know the call.

@@ -26,7 +26,8 @@ async fn check_names_a_revoked_member_and_a_running_cluster_that_is_none() {
     step("a running cluster is neither revoked nor a member");
     scenario.ok(&["trust", "revoke", "west"]).await;
     scenario.ok(&["trust", "unrevoke", "west"]).await;
-    until_says(scenario, "check", false, "west is not a member of the mesh").await;
+    let checked = until_says(scenario, "check", false, "west is not a member of the mesh").await;
+    assert!(!checked.contains("unreachable") && !checked.contains("Other("), "{checked}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

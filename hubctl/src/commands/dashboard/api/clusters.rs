@@ -40,13 +40,18 @@ pub(super) async fn mesh(context: &Context, installation: &Installation, latest:
         Box::pin(summaries::read(context)),
         Box::pin(reachability::observe(&installation.clusters))
     );
+    let mut problems = installation.unreadable.clone();
+    if let (Ok(_), Err(error)) = (&resources, &summaries) {
+        problems.push(Problem { cluster: String::new(), message: error.to_string() });
+    }
+    let summaries = summaries.unwrap_or_default();
+
     let members = resources.and_then(|resources| {
         let members = member_rows(&resources, observations.clone(), &summaries).map_err(|error| malformed(&error))?;
         latest.replace(Some(HubAnswer { resources, received_at_ms: identity::now_ms() }));
         Ok(members)
     });
 
-    let mut problems = installation.unreadable.clone();
     let is_hub_available = members.is_ok();
     let mut rows = match members {
         Ok(members) => by_name(Ok(members)),
