@@ -1,11 +1,13 @@
 //! `isthmus-gateway --config gateway.yaml`: a gateway as a process.
 
+use std::io;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::Context;
 use clap::Parser;
+use tokio::runtime::{Builder, Runtime};
 
 /// Run an east-west, ingress or egress gateway.
 #[derive(Debug, Parser)]
@@ -37,13 +39,19 @@ fn run(arguments: Arguments) -> anyhow::Result<()> {
     if let Some(name) = arguments.name {
         config = config.with_name(name)?;
     }
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(telemetry::worker_threads(Some(telemetry::gateway_cpus())))
-        .enable_all()
-        .build()
-        .context("cannot start the runtime")?;
+    let workers = telemetry::worker_threads(Some(telemetry::gateway_cpus()));
+    let runtime = runtime(workers).context("cannot start the runtime")?;
     runtime.block_on(async {
         let shutdown = telemetry::Shutdown::on_signals().context("cannot watch for signals")?;
         gateway::run(config, shutdown).await.context("the gateway cannot run")
     })
+}
+
+/// A runtime that steals work runs a task that was just woken first, so fewer frames gather for one packet (ADR 15). One
+/// worker has nobody to steal from.
+fn runtime(workers: usize) -> io::Result<Runtime> {
+    match workers {
+        1 => Builder::new_current_thread().enable_all().build(),
+        _ => Builder::new_multi_thread().worker_threads(workers).enable_all().build(),
+    }
 }

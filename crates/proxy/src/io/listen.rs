@@ -174,10 +174,10 @@ pub struct AcceptedConnection {
 }
 
 impl AcceptedConnection {
-    /// Moves the socket to the runtime of the current context.
-    fn register_here(stream: TcpStream, peer: SocketAddr, share: Share) -> io::Result<Self> {
-        let stream = Socket::accepted(TcpStream::from_std(stream.into_std()?)?, share.clone());
-        Ok(Self { stream, peer, share })
+    /// With workers, it moves the socket to the runtime of the current context.
+    fn register_here(stream: TcpStream, peer: SocketAddr, share: Share, life: &Lifecycle) -> io::Result<Self> {
+        let stream = if life.workers.is_empty() { stream } else { TcpStream::from_std(stream.into_std()?)? };
+        Ok(Self { stream: Socket::accepted(stream, share.clone()), peer, share })
     }
 }
 
@@ -218,7 +218,7 @@ where
             }
             // Fails if the client has closed already, which is no reason to pause.
             let _ = stream.set_nodelay(true);
-            Ok::<_, io::Error>(Some(move || AcceptedConnection::register_here(stream, peer, share)))
+            Ok::<_, io::Error>(Some(move || AcceptedConnection::register_here(stream, peer, share, life)))
         };
         tokio::select! {
             () = life.draining.cancelled() => return,

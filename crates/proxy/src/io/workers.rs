@@ -72,6 +72,10 @@ impl Workers {
 }
 
 impl WorkerHandles {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// The worker with the fewest connections. One counts as long as the result is held.
     pub(crate) fn least_busy(&self) -> Option<Arc<Handle>> {
         self.0.iter().min_by_key(|worker| Arc::strong_count(worker)).cloned()
