@@ -10,10 +10,13 @@ use api::client_pods::client_pods_server::{ClientPods, ClientPodsServer};
 use api::client_pods::{Answer, LookUpRequest, LookUpResponse, LostContact};
 use config::resolve::client_pods::{client_pod, remembered_client_pod};
 use discovery::client::ADDRESSES_PER_LOOKUP;
+use futures_util::StreamExt as _;
 use grpc_listener::ClientIdentity;
 use mesh::model::{ClientLookup, SYSTEM_NAMESPACE, SpiffeId, Unidentified};
 use tokio::sync::watch;
-use tonic::{Request, Response, Status};
+use tokio_util::sync::CancellationToken;
+use tonic::codegen::BoxStream;
+use tonic::{Request, Response, Status, Streaming};
 
 use crate::source::{Content, PodContact};
 
@@ -21,10 +24,13 @@ use crate::source::{Content, PodContact};
 const REQUEST_BYTES_MAX: usize = ADDRESSES_PER_LOOKUP * 64;
 
 /// The gRPC service that looks up pods by address, in the newest objects of the cluster.
+#[derive(Clone)]
 pub(crate) struct ClientPodService {
     pub(crate) content: watch::Receiver<Arc<Content>>,
     /// Where this agent serves discovery, on Kubernetes. The other agents use the same port.
     pub(crate) address: Option<SocketAddr>,
+    /// Ends the streams, which would keep the agent from exiting.
+    pub(crate) draining: CancellationToken,
 }
 
 impl ClientPodService {
@@ -32,22 +38,41 @@ impl ClientPodService {
     pub(crate) fn into_service(self) -> ClientPodsServer<Self> {
         ClientPodsServer::new(self).max_decoding_message_size(REQUEST_BYTES_MAX)
     }
+
+    fn respond(&self, peer: &SpiffeId, request: &LookUpRequest) -> Result<LookUpResponse, Status> {
+        let content = Arc::clone(&self.content.borrow());
+        let now = SystemTime::now();
+
+        Ok(LookUpResponse {
+            answers: answer(&content, peer, &request.addresses, now)?.iter().map(Answer::from).collect(),
+            lost_contact: lost_contact(&content, self.address, now),
+        })
+    }
 }
 
 #[tonic::async_trait]
 impl ClientPods for ClientPodService {
-    async fn look_up(&self, request: Request<LookUpRequest>) -> Result<Response<LookUpResponse>, Status> {
-        let peer = request.extensions().get::<ClientIdentity>().and_then(|client| client.0.clone());
-        let peer = peer.ok_or_else(|| Status::unauthenticated("a client certificate is required"))?;
+    type LookUpEachStream = BoxStream<LookUpResponse>;
 
-        let content = Arc::clone(&self.content.borrow());
-        let now = SystemTime::now();
-        let answers = answer(&content, &peer.id, &request.get_ref().addresses, now)?;
-        Ok(Response::new(LookUpResponse {
-            answers: answers.iter().map(Answer::from).collect(),
-            lost_contact: lost_contact(&content, self.address, now),
-        }))
+    async fn look_up(&self, request: Request<LookUpRequest>) -> Result<Response<LookUpResponse>, Status> {
+        self.respond(&peer_of(&request)?, request.get_ref()).map(Response::new)
     }
+
+    async fn look_up_each(
+        &self,
+        request: Request<Streaming<LookUpRequest>>,
+    ) -> Result<Response<Self::LookUpEachStream>, Status> {
+        let peer = peer_of(&request)?;
+        let service = self.clone();
+
+        let requests = request.into_inner().take_until(self.draining.clone().cancelled_owned());
+        Ok(Response::new(Box::pin(requests.map(move |request| service.respond(&peer, &request?)))))
+    }
+}
+
+fn peer_of<T>(request: &Request<T>) -> Result<SpiffeId, Status> {
+    let peer = request.extensions().get::<ClientIdentity>().and_then(|client| client.0.as_ref());
+    peer.map(|peer| peer.id.clone()).ok_or_else(|| Status::unauthenticated("a client certificate is required"))
 }
 
 fn answer(

@@ -106,8 +106,11 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
     let admin = admin(registry, Readiness::new(), debug_state, wiring.receivers.trust.clone(), federation);
     let admin = Control::start(config.listen.admin, None, &shutdown).announce_on(traffic.serve_on(admin));
     let admin = admin.with_debug_clients(telemetry::DebugClients::own_namespace_and(&config.debug_from));
-    let client_pods =
-        ClientPodService { content: wiring.receivers.content.clone(), address: config.pod_discovery_address() };
+    let client_pods = ClientPodService {
+        content: wiring.receivers.content.clone(),
+        address: config.pod_discovery_address(),
+        draining: shutdown.draining(),
+    };
     // From here on, only the tasks and the servers hold receivers.
     drop(wiring);
     drop(starting);

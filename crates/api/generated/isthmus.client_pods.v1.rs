@@ -155,6 +155,33 @@ pub mod client_pods_client {
                 .insert(GrpcMethod::new("isthmus.client_pods.v1.ClientPods", "LookUp"));
             self.inner.unary(req, path, codec).await
         }
+        /// Answers each request in the same way, with less CPU for each. An agent of 0.6.0 has only LookUp.
+        pub async fn look_up_each(
+            &mut self,
+            request: impl tonic::IntoStreamingRequest<Message = super::LookUpRequest>,
+        ) -> std::result::Result<
+            tonic::Response<tonic::codec::Streaming<super::LookUpResponse>>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.client_pods.v1.ClientPods/LookUpEach",
+            );
+            let mut req = request.into_streaming_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("isthmus.client_pods.v1.ClientPods", "LookUpEach"),
+                );
+            self.inner.streaming(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -176,6 +203,17 @@ pub mod client_pods_server {
             &self,
             request: tonic::Request<super::LookUpRequest>,
         ) -> std::result::Result<tonic::Response<super::LookUpResponse>, tonic::Status>;
+        /// Server streaming response type for the LookUpEach method.
+        type LookUpEachStream: tonic::codegen::tokio_stream::Stream<
+                Item = std::result::Result<super::LookUpResponse, tonic::Status>,
+            >
+            + std::marker::Send
+            + 'static;
+        /// Answers each request in the same way, with less CPU for each. An agent of 0.6.0 has only LookUp.
+        async fn look_up_each(
+            &self,
+            request: tonic::Request<tonic::Streaming<super::LookUpRequest>>,
+        ) -> std::result::Result<tonic::Response<Self::LookUpEachStream>, tonic::Status>;
     }
     /// Served on the agent's discovery port, to east-west gateways only.
     #[derive(Debug)]
@@ -293,6 +331,54 @@ pub mod client_pods_server {
                                 max_encoding_message_size,
                             );
                         let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/isthmus.client_pods.v1.ClientPods/LookUpEach" => {
+                    #[allow(non_camel_case_types)]
+                    struct LookUpEachSvc<T: ClientPods>(pub Arc<T>);
+                    impl<
+                        T: ClientPods,
+                    > tonic::server::StreamingService<super::LookUpRequest>
+                    for LookUpEachSvc<T> {
+                        type Response = super::LookUpResponse;
+                        type ResponseStream = T::LookUpEachStream;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::ResponseStream>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<
+                                tonic::Streaming<super::LookUpRequest>,
+                            >,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClientPods>::look_up_each(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = LookUpEachSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.streaming(method, req).await;
                         Ok(res)
                     };
                     Box::pin(fut)

@@ -7,6 +7,7 @@ mod cache;
 mod client_pods;
 mod connect;
 mod issue;
+mod lookup_stream;
 mod metrics;
 mod other_agents;
 mod rate_limits;
@@ -43,6 +44,7 @@ pub use client_pods::{ADDRESSES_PER_LOOKUP, ClientPods};
 pub use reports::TrafficReporter;
 pub use unmeshed_identities::UnmeshedIdentities;
 
+use lookup_stream::LookupStream;
 use other_agents::{GrpcAgents, PodLookups};
 use resource_name::ResourceName;
 use session::{DiscoveryState, Session};
@@ -216,12 +218,18 @@ impl Client {
 
     /// Starts the task that looks up the pods of unmeshed clients, and returns its handle. Only gateways get answers.
     pub fn client_pods(&self) -> ClientPods {
-        let channel = self.channel.clone();
+        let mut channel = self.channel.clone();
+        let mut own = channel.borrow_and_update().clone().map(LookupStream::new);
         let agents = GrpcAgents { dialer: self.dialer, credentials: self.credentials.clone() };
         let lookups = Arc::new(PodLookups::new(agents));
 
         ClientPods::start(move |addresses| {
-            let (lookups, own) = (Arc::clone(&lookups), channel.borrow().clone());
+            if channel.has_changed().unwrap_or(true) {
+                own = channel.borrow_and_update().clone().map(LookupStream::new);
+            }
+
+            let lookups = Arc::clone(&lookups);
+            let own = own.clone();
             async move { lookups.look_up(own, addresses).await }
         })
     }

@@ -39,7 +39,7 @@ struct Question {
 impl ClientPods {
     /// Starts the task that makes the calls, until the last handle is dropped. `call` returns one answer for each address, or
     /// none if it fails.
-    pub fn start<F>(call: impl Fn(Vec<IpAddr>) -> F + Send + 'static) -> Self
+    pub fn start<F>(call: impl FnMut(Vec<IpAddr>) -> F + Send + 'static) -> Self
     where
         F: Future<Output = Vec<ClientLookup>> + Send + 'static,
     {
@@ -68,7 +68,7 @@ impl ClientPods {
 async fn make_calls<F: Future<Output = Vec<ClientLookup>>>(
     mut questions: mpsc::Receiver<Question>,
     unanswered_since: Arc<Mutex<Option<Instant>>>,
-    call: impl Fn(Vec<IpAddr>) -> F,
+    mut call: impl FnMut(Vec<IpAddr>) -> F,
 ) {
     while let Some(first) = questions.recv().await {
         let mut waiting = BTreeMap::from([(first.address, vec![first.answer])]);

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
-use api::client_pods::client_pods_client::ClientPodsClient;
 use api::client_pods::{LookUpRequest, LookUpResponse};
 use dial::Dialer;
 use futures_util::future::join_all;
@@ -12,9 +12,9 @@ use identity::{Credentials, PeerPolicy};
 use mesh::model::ClientLookup;
 use parking_lot::Mutex;
 use tokio::time::{Instant, timeout};
-use tonic::transport::Channel;
 
 use super::connect::{ALPN, connect};
+use super::lookup_stream::LookupStream;
 
 /// How long another agent may take to connect and answer. New connections wait meanwhile.
 const ANSWER_TIMEOUT: Duration = Duration::from_millis(500);
@@ -39,23 +39,23 @@ pub(super) struct GrpcAgents {
 }
 
 impl Agents for GrpcAgents {
-    type Connection = Channel;
+    type Connection = Arc<LookupStream>;
 
-    async fn connect(&self, address: &str) -> Option<Channel> {
+    async fn connect(&self, address: &str) -> Option<Self::Connection> {
         let trust_domain = Some(self.credentials.svid()?.id().trust_domain().clone());
         let config =
             self.credentials.client_config(PeerPolicy::System { account: "agent", trust_domain }, ALPN).ok()?;
 
-        let connected = connect(self.dialer, address, config, &self.credentials, None).await;
+        let connected = connect(self.dialer, address, config, &self.credentials, None).await.map(LookupStream::new);
         connected.inspect_err(|error| tracing::debug!(%error, "cannot ask another agent about client pods")).ok()
     }
 
-    async fn ask(&self, channel: Channel, request: LookUpRequest) -> Option<LookUpResponse> {
-        let response = ClientPodsClient::new(channel).look_up(request).await;
-        response
+    async fn ask(&self, stream: Self::Connection, request: LookUpRequest) -> Option<LookUpResponse> {
+        stream
+            .look_up(request)
+            .await
             .inspect_err(|status| tracing::debug!(%status, "a lookup of client pods failed"))
             .ok()
-            .map(tonic::Response::into_inner)
     }
 }
 

@@ -49,7 +49,7 @@ impl Identifier {
     }
 
     /// Looks up the pod of a connection whose access depends on the pod. Retries until the answer is final, for up to
-    /// [`HOLD_MAX`]. That time begins again with each answer that pods are starting, up to [`EXTENDED_HOLD_MAX`] in all.
+    /// [`HOLD_MAX`]. That time begins again while the last answer is that pods are starting, up to [`EXTENDED_HOLD_MAX`] in all.
     pub(crate) async fn wait_for(&self, address: IpAddr) -> ClientLookup {
         let start = Instant::now();
         let mut deadline = start + HOLD_MAX;
@@ -65,8 +65,13 @@ impl Identifier {
             return lookup;
         };
 
+        let mut are_pods_starting = false;
         while may_change(&lookup) {
-            if lookup == Err(Unidentified::StartingPods) {
+            // A node that starts many pods can also stall the agent or this gateway, so silence keeps the last answer.
+            if lookup != Err(Unidentified::NoAgent) {
+                are_pods_starting = lookup == Err(Unidentified::StartingPods);
+            }
+            if are_pods_starting {
                 deadline = (Instant::now() + HOLD_MAX).min(start + EXTENDED_HOLD_MAX);
             }
             // Leave time for the answer to the last lookup, or its timeout would be reported as a failure of the agent.
@@ -124,6 +129,20 @@ mod tests {
             assert_eq!((identifier.if_known(ADDRESS).await, start.elapsed()), (Err(why), Duration::ZERO));
             assert_eq!((identifier.wait_for(ADDRESS).await.map(drop), start.elapsed()), (expected, waited), "{why}");
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_agent_that_stalls_while_pods_start_does_not_shorten_the_hold() {
+        let start = Instant::now();
+        let identifier = Identifier::new(ClientPods::start(move |_| async move {
+            if start.elapsed().is_zero() {
+                return vec![Err(Unidentified::StartingPods)];
+            }
+            tokio::time::sleep_until(start + 2 * HOLD_MAX).await;
+            vec![Err(Unidentified::NodeAddress)]
+        }));
+
+        assert_eq!(identifier.wait_for(ADDRESS).await, Err(Unidentified::NodeAddress));
     }
 
     #[tokio::test(start_paused = true)]
