@@ -200,7 +200,8 @@ async fn a_global_service_fails_over_without_dns(scenario: &KindScenario, corefi
     step("the slice has what ingress controllers and load balancers read");
     let fields = "{range .endpoints[*]}{.targetRef.name} on {.nodeName}, {end}";
     let slice = format!("east get endpointslice reviews.isthmus-failover-ipv4-0 -o 'jsonpath={fields}'");
-    scenario.until(&slice, "gateway-0 on east-").await;
+    let node = scenario.sh("east -n isthmus-system get pod gateway-0 -o 'jsonpath={.spec.nodeName}'").await;
+    scenario.until(&slice, &format!("gateway-0 on {},", node.trim())).await;
 
     step("a local pod takes over, and fails");
     let local =
