@@ -5,22 +5,25 @@
 
 mod meshed_pods;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::fmt::Debug;
+use std::future::ready;
 use std::sync::Arc;
 use std::time::Duration;
 
-use backoff::Backoff;
-use futures_util::FutureExt as _;
+use futures_util::{FutureExt as _, Stream, StreamExt as _, TryStreamExt as _, stream};
 use identity::bootstrap::CredentialFile;
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace, Pod};
 use kube::api::{ObjectMeta, PartialObjectMeta, Patch, PatchParams};
-use kube::runtime::reflector::{Store, reflector, store};
+use kube::runtime::controller::{self, Action, applier};
+use kube::runtime::reflector::{ObjectRef, Store, reflector, store};
+use kube::runtime::watcher::Event;
 use kube::runtime::{WatchStreamExt as _, watcher};
-use kube::{Api, ResourceExt as _};
-use mesh::CollectTree as _;
+use kube::{Api, Resource, ResourceExt as _};
 use mesh::model::{ClusterName, SYSTEM_NAMESPACE};
-use tokio::time::Instant;
-use tokio_stream::{Stream, StreamExt as _};
+use parking_lot::Mutex;
+use serde::de::DeserializeOwned;
 use tokio_util::sync::CancellationToken;
 
 use crate::trust::authority::Authority;
@@ -34,8 +37,10 @@ const FIELD_MANAGER: &str = "isthmus-agent";
 const INJECTION_LABELS: [&str; 2] = ["istio-injection", "isthmus.dev/injection"];
 /// The label of pods that have one.
 const MESHED: &str = "isthmus.dev/meshed=true";
-/// Delays after the API server rejected a write or did not answer.
-const BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(60));
+/// The delay after the API server has rejected a write, or has not answered.
+const RETRY: Duration = Duration::from_secs(10);
+/// The most writes in flight.
+const WRITES_MAX: u16 = 4;
 
 /// The files of the ConfigMap.
 pub(crate) fn proxy_files(cluster: &ClusterName, authority: &Authority) -> BTreeMap<String, String> {
@@ -60,82 +65,81 @@ pub(crate) fn proxy_files(cluster: &ClusterName, authority: &Authority) -> BTree
     files
 }
 
-/// Writes the files wherever they are needed and differ, until shutdown.
+/// Writes the files wherever they are needed and differ, until shutdown. An event makes only its own namespace due.
 pub(crate) async fn run(client: kube::Client, files: BTreeMap<String, String>, shutdown: CancellationToken) {
-    let (namespaces, namespace_changes) = follow_namespaces(client.clone());
-    let (mut pods, meshed) = (MeshedPods::default(), watcher::Config::default().labels(MESHED));
-    let pod_events = watcher(Api::<PartialObjectMeta<Pod>>::all(client.clone()), meshed).default_backoff();
-    let mut pod_events = std::pin::pin!(pod_events);
-    let (maps, map_writer) = store::<ConfigMap>();
-    let named = watcher::Config::default().fields(&format!("metadata.name={NAME}"));
-    let map_changes = watcher(Api::all(client.clone()), named).default_backoff();
-    let map_changes = reflector(map_writer, map_changes).map(|event| event.map(drop));
-    let mut changes = std::pin::pin!(namespace_changes.merge(map_changes));
-    let mut failures = BTreeMap::new();
-    loop {
-        // Before the first list is complete, every ConfigMap would seem to be missing.
-        if maps.wait_until_ready().now_or_never().is_some() {
-            let outdated = outdated(&namespaces.state(), &pods, &maps.state(), &files);
-            write(&client, &outdated, &files, &mut failures).await;
+    let (namespaces, namespace_writer) = store();
+    let (maps, map_writer) = store();
+    let cluster = Arc::new(Cluster { client: client.clone(), files, namespaces, maps, pods: Mutex::default() });
+
+    let namespace_events = watch(&client, watcher::Config::default()).modify(keep_only_labels);
+    let of_namespaces = reflector(namespace_writer, namespace_events)
+        .map_ok(|event| cluster.due_after(&event, |namespace| Some(namespace.name_any())));
+    let map_events = watch(&client, watcher::Config::default().fields(&format!("metadata.name={NAME}")));
+    let of_maps = reflector(map_writer, map_events).map_ok(|event| cluster.due_after(&event, ConfigMap::namespace));
+    let of_pods = watch::<PartialObjectMeta<Pod>>(&client, watcher::Config::default().labels(MESHED))
+        .map_ok(|event| cluster.pods.lock().handle_event(event));
+
+    let queue = stream::select(of_namespaces, stream::select(of_maps, of_pods))
+        .inspect_err(|error| tracing::warn!(error = error as &dyn std::error::Error, "a watch for {NAME} failed"))
+        .flat_map(|due| stream::iter(due.unwrap_or_default()))
+        .map(|namespace| Ok::<_, Infallible>(ObjectRef::new(&namespace)));
+    let writes = applier(
+        |namespace, cluster| Box::pin(reconcile(namespace, cluster)),
+        |_, _, _| Action::requeue(RETRY),
+        Arc::clone(&cluster),
+        cluster.namespaces.clone(),
+        queue,
+        controller::Config::default().concurrency(WRITES_MAX),
+    );
+
+    shutdown.run_until_cancelled(writes.for_each(|_| ready(()))).await;
+}
+
+/// What the watches have seen.
+struct Cluster {
+    client: kube::Client,
+    files: BTreeMap<String, String>,
+    namespaces: Store<PartialObjectMeta<Namespace>>,
+    maps: Store<ConfigMap>,
+    pods: Mutex<MeshedPods>,
+}
+
+impl Cluster {
+    /// The namespaces to look at after an event. A new list does not say what was deleted, so all are due after it.
+    fn due_after<K>(&self, event: &Event<K>, namespace_of: impl Fn(&K) -> Option<String>) -> Vec<String> {
+        match event {
+            Event::Init | Event::InitApply(_) => Vec::new(),
+            Event::InitDone => self.namespaces.state().iter().map(|namespace| namespace.name_any()).collect(),
+            Event::Apply(object) | Event::Delete(object) => Vec::from_iter(namespace_of(object)),
         }
-        let retry = failures.values().map(|failure: &Failure| failure.not_before).min();
-        let change = tokio::select! {
-            () = shutdown.cancelled() => return,
-            () = sleep_until(retry) => continue,
-            change = changes.next() => change,
-            change = next_namespaces(&mut pods, &mut pod_events) => change,
-        };
-        match change {
-            None => return,
-            Some(Ok(())) => {}
-            Some(Err(error)) => tracing::warn!(error = &error as &dyn std::error::Error, "a watch for {NAME} failed"),
-        }
+    }
+
+    /// Whether the ConfigMap of a namespace is needed, and is missing or differs.
+    fn is_outdated(&self, namespace: &PartialObjectMeta<Namespace>) -> bool {
+        let name = namespace.name_any();
+        let is_injected = |label: &str| namespace.labels().get(label).is_some_and(|value| value == "enabled");
+        let has_sidecars = self.pods.lock().are_in(&name) || INJECTION_LABELS.into_iter().any(is_injected);
+        let map = self.maps.get(&ObjectRef::new(NAME).within(&name));
+
+        // Nothing can be created in a namespace that is being deleted.
+        namespace.metadata.deletion_timestamp.is_none()
+            && (name == SYSTEM_NAMESPACE || has_sidecars)
+            && map.is_none_or(|map| map.data.as_ref() != Some(&self.files))
     }
 }
 
-/// Applies events until other namespaces may have meshed pods, or the watch fails. `None` if it has ended.
-async fn next_namespaces(
-    pods: &mut MeshedPods,
-    events: &mut (impl Stream<Item = watcher::Result<watcher::Event<PartialObjectMeta<Pod>>>> + Unpin),
-) -> Option<watcher::Result<()>> {
-    loop {
-        let is_news = events.next().await?.map(|event| pods.handle_event(event));
-        if !matches!(is_news, Ok(false)) {
-            return Some(is_news.map(drop));
-        }
+async fn reconcile(namespace: Arc<PartialObjectMeta<Namespace>>, cluster: Arc<Cluster>) -> kube::Result<Action> {
+    // Before their first list is complete, every ConfigMap would seem to be missing. That list makes all namespaces due.
+    if cluster.maps.wait_until_ready().now_or_never().is_none() || !cluster.is_outdated(&namespace) {
+        return Ok(Action::await_change());
     }
-}
 
-/// A namespace whose ConfigMap could not be written. It holds up no other.
-struct Failure {
-    backoff: Backoff,
-    not_before: Instant,
-}
-
-async fn write(
-    client: &kube::Client,
-    outdated: &BTreeSet<String>,
-    files: &BTreeMap<String, String>,
-    failures: &mut BTreeMap<String, Failure>,
-) {
-    failures.retain(|namespace, _| outdated.contains(namespace));
-    for namespace in outdated {
-        if failures.get(namespace).is_some_and(|failure| failure.not_before > Instant::now()) {
-            continue;
-        }
-        match apply(client, namespace, files).await {
-            Ok(()) => {
-                tracing::info!(namespace, "wrote the proxy configuration");
-                failures.remove(namespace);
-            }
-            Err(error) => {
-                tracing::warn!(namespace, error = &error as &dyn std::error::Error, "failed to write {NAME}");
-                let new = || Failure { backoff: BACKOFF, not_before: Instant::now() };
-                let failure = failures.entry(namespace.clone()).or_insert_with(new);
-                failure.not_before = Instant::now() + failure.backoff.next_delay(&mut rand::rng());
-            }
-        }
-    }
+    let namespace = namespace.name_any();
+    apply(&cluster.client, &namespace, &cluster.files).await.inspect_err(|error| {
+        tracing::warn!(namespace, error = error as &dyn std::error::Error, "failed to write {NAME}");
+    })?;
+    tracing::info!(namespace, "wrote the proxy configuration");
+    Ok(Action::await_change())
 }
 
 async fn apply(client: &kube::Client, namespace: &str, files: &BTreeMap<String, String>) -> kube::Result<()> {
@@ -147,45 +151,16 @@ async fn apply(client: &kube::Client, namespace: &str, files: &BTreeMap<String, 
     maps.patch(NAME, &PatchParams::apply(FIELD_MANAGER).force(), &Patch::Apply(&map)).await.map(drop)
 }
 
-async fn sleep_until(time: Option<Instant>) {
-    match time {
-        Some(time) => tokio::time::sleep_until(time).await,
-        None => std::future::pending().await,
-    }
+fn watch<K>(client: &kube::Client, config: watcher::Config) -> impl Stream<Item = watcher::Result<Event<K>>> + use<K>
+where
+    K: Resource<DynamicType = ()> + Clone + DeserializeOwned + Debug + Send + 'static,
+{
+    watcher(Api::all(client.clone()), config).default_backoff()
 }
 
-/// The namespaces whose ConfigMap is missing or differs.
-fn outdated(
-    namespaces: &[Arc<PartialObjectMeta<Namespace>>],
-    meshed_pods: &MeshedPods,
-    maps: &[Arc<ConfigMap>],
-    files: &BTreeMap<String, String>,
-) -> BTreeSet<String> {
-    let is_needed = |namespace: &PartialObjectMeta<Namespace>| {
-        let is_injected = |label: &str| namespace.labels().get(label).is_some_and(|value| value == "enabled");
-        let name = namespace.name_any();
-        // Nothing can be created in one that is being deleted.
-        namespace.metadata.deletion_timestamp.is_none()
-            && (name == SYSTEM_NAMESPACE || meshed_pods.are_in(&name) || INJECTION_LABELS.into_iter().any(is_injected))
-    };
-    let current = maps.iter().filter(|map| map.data.as_ref() == Some(files)).filter_map(|map| map.namespace());
-    let current: BTreeSet<String> = current.collect_tree();
-    let needed = namespaces.iter().filter(|namespace| is_needed(namespace)).map(|namespace| namespace.name_any());
-    needed.filter(|name| !current.contains(name)).collect_tree()
-}
-
-/// Follows the metadata of namespaces: what there is, and when it changes.
-fn follow_namespaces(
-    client: kube::Client,
-) -> (Store<PartialObjectMeta<Namespace>>, impl Stream<Item = Result<(), watcher::Error>>) {
-    let (objects, writer) = store();
-    // Labels are all that is read.
-    let reduce = |object: &mut PartialObjectMeta<Namespace>| {
-        object.metadata.managed_fields = None;
-        object.metadata.annotations = None;
-    };
-    let changes = watcher(Api::all(client), watcher::Config::default()).default_backoff().modify(reduce);
-    (objects, reflector(writer, changes).map(|event| event.map(drop)))
+fn keep_only_labels(namespace: &mut PartialObjectMeta<Namespace>) {
+    namespace.metadata.managed_fields = None;
+    namespace.metadata.annotations = None;
 }
 
 #[cfg(test)]
@@ -209,6 +184,29 @@ mod tests {
         assert_eq!(credential.ca_addresses, ["agent.isthmus-system.svc:15012"]);
         let domain = credential.trust_domain;
         identity::TrustBundle::from_pem(domain, 0, &credential.roots_pem).expect("the roots of the cluster");
+    }
+
+    #[tokio::test]
+    async fn each_config_map_is_written_at_most_twice_however_many_there_are() {
+        for count in [100, 1000] {
+            let server = ApiServer::default();
+            for index in 0..count {
+                let labelled = json!({"metadata": {"labels": {"istio-injection": "enabled"}}});
+                server.put(&format!("namespaces/team-{index}"), labelled);
+            }
+            let shutdown = CancellationToken::new();
+            let _stop = shutdown.drop_guard_ref();
+            telemetry::spawn(run(server.client(), files(), shutdown.clone()));
+            server.wait_until(|server| server.names("configmaps").len() == count).await;
+
+            // The events of all earlier writes come before this one.
+            let first = format!("configmaps/team-0/{NAME}");
+            server.put(&first, Value::Null);
+            server.wait_until(|server| server.object(&first).is_some()).await;
+
+            let writes = server.requests().iter().filter(|request| request.starts_with("PATCH ")).count();
+            assert!((count..=2 * count).contains(&writes), "{writes} writes for {count} namespaces");
+        }
     }
 
     #[tokio::test]

@@ -241,13 +241,17 @@ impl Target {
     }
 
     fn selects(&self, (kind, namespace, name): &Key, object: &Value) -> bool {
+        if *kind != self.kind {
+            return false;
+        }
+
         let labels = &object["metadata"]["labels"];
         let labelled = self.query.get("labelSelector").is_none_or(|selector| match selector.split_once('=') {
             Some((label, value)) => labels[label] == value,
             None => !labels[selector].is_null(),
         });
         let named = self.query.get("fieldSelector").is_none_or(|selector| *selector == format!("metadata.name={name}"));
-        *kind == self.kind && self.namespace.as_ref().is_none_or(|of| of == namespace) && labelled && named
+        self.namespace.as_ref().is_none_or(|of| of == namespace) && labelled && named
     }
 }
 

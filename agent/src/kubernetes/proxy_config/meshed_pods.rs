@@ -17,20 +17,23 @@ pub(super) struct MeshedPods {
 }
 
 impl MeshedPods {
-    /// Applies an event; returns whether the namespaces may be others than before.
-    pub(super) fn handle_event(&mut self, event: Event<impl Resource>) -> bool {
-        let before = self.known.len();
+    /// Applies an event, and returns the namespaces that may have got their first pod.
+    pub(super) fn handle_event(&mut self, event: Event<impl Resource>) -> Vec<String> {
         match event {
             Event::Init => self.listing.clear(),
             Event::InitApply(pod) => add(&mut self.listing, &pod),
             Event::InitDone => {
                 self.known = std::mem::take(&mut self.listing);
-                return true;
+                return self.known.keys().cloned().collect();
             }
-            Event::Apply(pod) => add(&mut self.known, &pod),
+            Event::Apply(pod) => {
+                let new = pod.namespace().filter(|namespace| !self.are_in(namespace));
+                add(&mut self.known, &pod);
+                return Vec::from_iter(new);
+            }
             Event::Delete(pod) => remove(&mut self.known, &pod),
         }
-        self.known.len() != before
+        Vec::new()
     }
 
     /// Whether a namespace has such a pod.
@@ -64,22 +67,23 @@ mod tests {
     }
 
     #[test]
-    fn only_the_first_and_the_last_pod_of_a_namespace_are_news() {
+    fn only_the_first_pod_of_a_namespace_is_news() {
         let mut pods = MeshedPods::default();
         let steps = [
-            (Event::Apply(pod("shop", "a")), true, true),
-            (Event::Apply(pod("shop", "a")), false, true),
-            (Event::Apply(pod("shop", "b")), false, true),
-            (Event::Delete(pod("shop", "a")), false, true),
-            (Event::Delete(pod("shop", "b")), true, false),
-            (Event::Apply(pod("shop", "c")), true, true),
+            (Event::Apply(pod("shop", "a")), "shop", true),
+            (Event::Apply(pod("shop", "a")), "", true),
+            (Event::Apply(pod("shop", "b")), "", true),
+            (Event::Delete(pod("shop", "a")), "", true),
+            (Event::Delete(pod("shop", "b")), "", false),
+            (Event::Apply(pod("shop", "c")), "shop", true),
             // A list counts once it is complete.
-            (Event::Init, false, true),
-            (Event::InitApply(pod("bank", "a")), false, true),
-            (Event::InitDone, true, false),
+            (Event::Init, "", true),
+            (Event::InitApply(pod("bank", "a")), "", true),
+            (Event::InitDone, "bank", false),
         ];
-        for (step, (event, is_news, is_in_shop)) in steps.into_iter().enumerate() {
-            assert_eq!((pods.handle_event(event), pods.are_in("shop")), (is_news, is_in_shop), "step {step}");
+        for (step, (event, news, is_in_shop)) in steps.into_iter().enumerate() {
+            assert_eq!(pods.handle_event(event).concat(), news, "step {step}");
+            assert_eq!(pods.are_in("shop"), is_in_shop, "step {step}");
         }
         assert!(pods.are_in("bank"));
     }
