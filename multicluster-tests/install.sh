@@ -9,7 +9,7 @@ cd "$(dirname "$0")/.."
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-read -ra install < <(grep -m1 '^cargo install --git ' README.md | sed "s|<repository URL>|file://$PWD|")
+read -ra install < <(grep -m1 ' cargo install --git ' README.md | sed "s|<repository URL>|file://$PWD|")
 "${install[@]}" --root "$work/prefix" "$@"
 
 mkdir "$work/empty"
