@@ -16,6 +16,8 @@ pub(crate) struct Hop {
     http2: Option<[bool; 2]>,
     /// Both write an access log, and the server's checks a policy.
     is_guarded: bool,
+    /// The server's requires a token.
+    is_authenticated: bool,
     /// Both report a span of every request.
     is_traced: bool,
     /// The relayed connections are streams of HTTP/2, as between our sidecars.
@@ -30,6 +32,7 @@ pub(crate) const HTTP1: Hop = Hop {
     app_port: 9080,
     http2: Some([false; 2]),
     is_guarded: false,
+    is_authenticated: false,
     is_traced: false,
     is_tunnelled: false,
     has_websockets: false,
@@ -44,8 +47,22 @@ pub(crate) const TCP: Hop = Hop { client_port: 8007, app_port: 9000, http2: None
 pub(crate) const TRACED: Hop = Hop { client_port: 8008, is_traced: true, ..HTTP1 };
 pub(crate) const TRACED_OVER_HTTP2: Hop = Hop { client_port: 8009, is_traced: true, ..HTTP1_OVER_HTTP2 };
 pub(crate) const TCP_OVER_HTTP2: Hop = Hop { name: "Envoy over HTTP/2", client_port: 8010, is_tunnelled: true, ..TCP };
-const HOPS: [Hop; 10] =
-    [HTTP1, HTTP1_OVER_HTTP2, GUARDED, GUARDED_OVER_HTTP2, HTTP2, GRPC, TCP, TRACED, TRACED_OVER_HTTP2, TCP_OVER_HTTP2];
+pub(crate) const AUTHENTICATED: Hop = Hop { client_port: 8011, is_authenticated: true, ..HTTP1 };
+pub(crate) const AUTHENTICATED_OVER_HTTP2: Hop = Hop { client_port: 8012, is_authenticated: true, ..HTTP1_OVER_HTTP2 };
+const HOPS: [Hop; 12] = [
+    HTTP1,
+    HTTP1_OVER_HTTP2,
+    GUARDED,
+    GUARDED_OVER_HTTP2,
+    HTTP2,
+    GRPC,
+    TCP,
+    TRACED,
+    TRACED_OVER_HTTP2,
+    TCP_OVER_HTTP2,
+    AUTHENTICATED,
+    AUTHENTICATED_OVER_HTTP2,
+];
 
 /// The hops that also lead to the server of the other cluster.
 const FAR_HOPS: [Hop; 5] = [HTTP1, HTTP1_OVER_HTTP2, GRPC, TCP, TCP_OVER_HTTP2];
@@ -176,6 +193,10 @@ fn filter(hop: &Hop, cluster: &str, is_server: bool) -> Value {
             typed("filters.http.rbac.v3.RBAC", json!({"rules": {"action": "ALLOW", "policies": {"web": policy}}}));
         let filters = filter["typed_config"]["http_filters"].as_array_mut().expect("the router");
         filters.insert(0, json!({"name": "rbac", "typed_config": rbac}));
+    }
+    if hop.is_authenticated && is_server {
+        let filters = filter["typed_config"]["http_filters"].as_array_mut().expect("the router");
+        filters.insert(0, super::tokens::envoy_filter());
     }
     filter
 }

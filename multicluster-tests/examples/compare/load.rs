@@ -23,6 +23,8 @@ pub(crate) async fn exec(scenario: &Scenario, workload: &str, command: &[&str]) 
 pub(crate) enum Client {
     /// wrk with 64 connections.
     Http1,
+    /// The same, with this token in each request.
+    Bearer(&'static str),
     /// wrk with 16 connections, each of which ends after one request.
     Reconnecting,
     /// h2load with 4 connections of 16 streams.
@@ -71,11 +73,15 @@ pub(crate) async fn saturate(
     extent: impl Into<Extent>,
 ) -> Saturation {
     let message = scenario.write_test_file("message", "\0\0\0\0\x02\x08\x01");
-    let grpc = ["-d", &message, "-H", "content-type: application/grpc", "-H", "te: trailers"];
+    let options: &[&str] = match client {
+        Client::Grpc => &["-d", &message, "-H", "content-type: application/grpc", "-H", "te: trailers"],
+        Client::Bearer(token) => &["-H", &format!("authorization: Bearer {token}")],
+        _ => &[],
+    };
     let extent = extent.into();
     let tool = client.tool(extent);
     let extent = extent.option();
-    let command = [tool, if client == Client::Grpc { &grpc } else { &[] }, &[&extent, url]].concat();
+    let command = [tool, options, &[&extent, url]].concat();
     read(&command, &exec(scenario, from, &command).await)
 }
 
@@ -102,8 +108,8 @@ impl Client {
     /// The program and its first options.
     pub(crate) fn tool(self, extent: Extent) -> &'static [&'static str] {
         match (self, extent) {
-            (Self::Http1, Extent::Seconds(_)) => &["wrk", "-t1", "-c64"],
-            (Self::Http1, Extent::Requests(_)) => &["h2load", "--h1", "-c64"],
+            (Self::Http1 | Self::Bearer(_), Extent::Seconds(_)) => &["wrk", "-t1", "-c64"],
+            (Self::Http1 | Self::Bearer(_), Extent::Requests(_)) => &["h2load", "--h1", "-c64"],
             (Self::Reconnecting, _) => &["wrk", "-t1", "-c16", "-H", "Connection: close"],
             (Self::Http2 | Self::Grpc, _) => &["h2load", "-t1", "-c4", "-m16"],
             (Self::Paced, _) => &["h2load", "--h1", "-c1", "--rps=1000"],

@@ -30,6 +30,7 @@ mod routes;
 mod setup;
 mod sites;
 mod stalls;
+mod tokens;
 mod tracing;
 mod unmeshed;
 mod usage;

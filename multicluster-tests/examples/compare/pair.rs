@@ -10,6 +10,7 @@ use super::report::{Report, Table};
 use super::requests::{Case, Requests, cpu_seconds};
 use super::rounds::shuffled;
 use super::setup::{ENVOY_CLIENT, EnvoySetup, OUR_CLIENT};
+use super::tokens;
 use super::usage::{self, Profile, Proxy};
 
 const CPU_OF_BULK: &str = "proxy CPU, s/GB";
@@ -22,9 +23,12 @@ const TCP: Traffic = ("TCP", Client::Http1, "near:9000", &[envoy::TCP, envoy::TC
 /// Every request is sampled.
 const TRACED: Traffic =
     ("HTTP/1.1 with tracing", Client::Http1, "near:9080", &[envoy::TRACED, envoy::TRACED_OVER_HTTP2]);
-const TRAFFIC: [Traffic; 6] = [
+const WITH_TOKEN: &[Hop] = &[envoy::AUTHENTICATED, envoy::AUTHENTICATED_OVER_HTTP2];
+const TRAFFIC: [Traffic; 8] = [
     HTTP1,
     ("HTTP/1.1 with policy", Client::Http1, "guarded:9080", &[envoy::GUARDED, envoy::GUARDED_OVER_HTTP2]),
+    ("HTTP/1.1 with an RS256 token", Client::Bearer(tokens::RS256), "authenticated:9080", WITH_TOKEN),
+    ("HTTP/1.1 with an ES256 token", Client::Bearer(tokens::ES256), "authenticated:9080", WITH_TOKEN),
     TRACED,
     ("HTTP/2", Client::Http2, "near:9081", &[envoy::HTTP2]),
     ("gRPC", Client::Grpc, "near:9082", &[envoy::GRPC]),
@@ -72,6 +76,7 @@ pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Re
         }
     };
     note_memory("before load");
+    require_tokens(setup, arguments).await;
     for round in 1..=arguments.rounds {
         step(&format!("pair, round {round} of {}", arguments.rounds));
         let profile = arguments.profile && round == 1;
@@ -85,6 +90,15 @@ pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Re
     add_ratio(&mut ratios, &bulk, "TCP bulk", (GBIT, "throughput"));
     add_ratio(&mut ratios, &bulk, "TCP bulk", (CPU_OF_BULK, "CPU"));
     Report { tables: [ratios].into_iter().chain(requests.tables()).chain([bulk, memory]).collect(), svg: Some(svg) }
+}
+
+async fn require_tokens(setup: &EnvoySetup<'_>, arguments: &Arguments) {
+    setup.scenario.apply("east", &tokens::policies()).await;
+    setup.answers(OUR_CLIENT, "GET", "authenticated:9080", "403").await;
+
+    for hop in WITH_TOKEN.iter().filter(|_| arguments.needs_peers()) {
+        setup.answers(ENVOY_CLIENT, "GET", &format!("127.0.0.1:{}", hop.client_port), "401").await;
+    }
 }
 
 async fn download(setup: &EnvoySetup<'_>, arguments: &Arguments, profile: bool, table: &mut Table) {

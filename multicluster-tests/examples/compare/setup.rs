@@ -157,6 +157,7 @@ clusters:
     let west = format!("  - name: west\n    workloads:\n      - {{name: far, export: true, {far}}}\n");
     let others = format!(
         "      - {{name: guarded, labels: {{app: guarded}}, {app}}}
+      - {{name: authenticated, labels: {{app: authenticated}}, {app}}}
       - {{name: plain, {app}}}
       - {{name: eweb, mesh: false}}
       - {{name: eother, mesh: false}}
@@ -344,7 +345,7 @@ impl<'a> EnvoySetup<'a> {
 
     /// Keeps the disk from filling up, and from writing back one run's lines during the next.
     pub(crate) fn empty_access_logs(&self) {
-        let ours = ["east/web", "east/near", "east/guarded", "east/plain", "west/far"]
+        let ours = ["east/web", "east/near", "east/guarded", "east/authenticated", "east/plain", "west/far"]
             .map(|workload| self.scenario.fleet.layout.log(&format!("{workload}-1/sidecar")));
         // Gateways log the requests of unmeshed pods.
         let gateways = ["east/gateway-1", "west/gateway-1"].map(|name| self.scenario.fleet.layout.log(name));

@@ -7,6 +7,7 @@
 mod claim_headers;
 mod extract;
 mod keys;
+mod signatures;
 
 use std::sync::Arc;
 
@@ -21,6 +22,7 @@ pub(super) use claim_headers::remove_claim_headers;
 pub(super) use keys::{Fetch, KeyStore};
 
 use extract::{ExtractedToken, strip};
+use signatures::ParsedToken;
 
 /// Why a token is not accepted.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -72,11 +74,13 @@ pub(super) async fn authenticate<B>(
     let mut accepted: Option<VerifiedToken> = None;
     let mut missing: Vec<&Arc<TokenRule>> = rules.iter().filter(|rule| rule.required).collect();
     for candidate in candidates {
-        let (token, rule) = accept(store, &candidate, now).await?;
+        let (parsed, rule) = accept(store, &candidate, now).await?;
+        let token = &parsed.token;
         // One token may satisfy several rules of its issuer.
         for other in &candidate.rules {
             let wanted = other.required && other.applies_to(&token.issuer);
-            if wanted && (Arc::ptr_eq(other, rule) || check(store, other, &token, now).await.is_ok()) {
+            if wanted && (Arc::ptr_eq(other, rule) || check(store, other, &candidate.text, &parsed, now).await.is_ok())
+            {
                 missing.retain(|required| !Arc::ptr_eq(required, other));
             }
         }
@@ -85,7 +89,7 @@ pub(super) async fn authenticate<B>(
             strip(&candidate, request);
         }
         if accepted.is_none() {
-            let claims = split_list_claims(&token, rule);
+            let claims = split_list_claims(token, rule);
             accepted = Some(VerifiedToken { claims, rule: rule.clone() });
         }
     }
@@ -104,15 +108,16 @@ async fn accept<'a>(
     store: &KeyStore,
     candidate: &ExtractedToken<'a>,
     now: u64,
-) -> Result<(Token, &'a Arc<TokenRule>), TokenError> {
-    let token = Token::parse(&candidate.text)?;
+) -> Result<(ParsedToken, &'a Arc<TokenRule>), TokenError> {
+    let parsed = store.signatures().parse(&candidate.text)?;
+    let token = &parsed.token;
     let mut error = TokenError::new("Jwt issuer is not configured");
     let mut rules: Vec<_> = candidate.rules.iter().copied().filter(|rule| rule.applies_to(&token.issuer)).collect();
     rules.sort_by_key(|rule| rule.issuer.is_empty());
     let is_named = rules.first().is_some_and(|rule| !rule.issuer.is_empty());
     for rule in rules {
-        match check(store, rule, &token, now).await {
-            Ok(()) => return Ok((token, rule)),
+        match check(store, rule, &candidate.text, &parsed, now).await {
+            Ok(()) => return Ok((parsed, rule)),
             Err(_) if is_named && rule.issuer.is_empty() => {}
             Err(why) => error = why,
         }
@@ -120,11 +125,18 @@ async fn accept<'a>(
     Err(error)
 }
 
-async fn check(store: &KeyStore, rule: &TokenRule, token: &Token, now: u64) -> Result<(), TokenError> {
+async fn check(
+    store: &KeyStore,
+    rule: &TokenRule,
+    text: &str,
+    parsed: &ParsedToken,
+    now: u64,
+) -> Result<(), TokenError> {
+    let token = &parsed.token;
     token.check_time(now)?;
     token.check_audience(&rule.audiences)?;
     let keys = store.keys(rule, token.key_id.as_deref()).await.map_err(TokenError::new)?;
-    Ok(token.check_signature(&keys)?)
+    Ok(store.signatures().check(text, parsed, &keys)?)
 }
 
 /// Claims whose text is a list separated by spaces, in addition to those that a rule names.

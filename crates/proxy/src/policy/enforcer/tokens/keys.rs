@@ -12,6 +12,7 @@ use mesh::model::{JwksSource, KeyServer, TokenRule, UrlServer};
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
+use super::signatures::Signatures;
 use crate::calls::KeyFetch;
 
 /// Fetches the document at a URL; the error is for people.
@@ -29,6 +30,7 @@ struct Cache {
     inline: Mutex<BTreeMap<String, Arc<KeySet>>>,
     /// One URL can lead to different servers for the rules of different namespaces.
     remote: Mutex<BTreeMap<(JwksSource, KeyFetch), Arc<RemoteKeySet>>>,
+    signatures: Signatures,
 }
 
 /// The maximum number of key sets; beyond it the cache is cleared.
@@ -42,13 +44,19 @@ const FAILED_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 impl KeyStore {
     pub(in crate::policy::enforcer) fn new(fetch: Fetch) -> Self {
-        let cache = Cache { fetch, inline: Mutex::default(), remote: Mutex::default() };
+        let cache =
+            Cache { fetch, inline: Mutex::default(), remote: Mutex::default(), signatures: Signatures::default() };
         Self { cache: Arc::new(cache), servers: Arc::default() }
     }
 
     /// The same cache, for the rules of a policy with these servers.
     pub(in crate::policy::enforcer) fn with_servers(&self, servers: &Arc<[KeyServer]>) -> Self {
         Self { cache: Arc::clone(&self.cache), servers: Arc::clone(servers) }
+    }
+
+    /// The tokens that these key sets have verified.
+    pub(super) fn signatures(&self) -> &Signatures {
+        &self.cache.signatures
     }
 
     /// The keys of a rule, among them one with this id if it has one. The error is the response text.

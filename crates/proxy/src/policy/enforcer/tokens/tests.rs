@@ -93,6 +93,44 @@ async fn check(rules: Vec<TokenRule>, request: &mut Request<()>) -> Result<Optio
 }
 
 #[tokio::test]
+async fn only_the_signature_of_a_token_is_remembered_and_only_for_its_key_set() {
+    let key = Signer::p256();
+    let store = nothing();
+    let trusting = rule("iss", inline(&[key.jwk("one")]));
+    let token = key.token("one", &json!({"iss": "iss", "aud": "shop", "exp": NOW}));
+    let error = async |rule: &TokenRule, token: &str, now| {
+        let accepted = authenticate(&store, &[Arc::new(rule.clone())], &mut bearer(token), now).await;
+        accepted.err().map(|error| error.text).unwrap_or_default()
+    };
+
+    assert_eq!(error(&trusting, &token, NOW).await, "");
+    let keys = store.keys(&trusting, None).await.unwrap();
+    assert!(store.signatures().parse(&token).unwrap().is_verified_by(&keys));
+
+    let with_new_key = rule("iss", inline(&[Signer::p256().jwk("one")]));
+    let for_bank = TokenRule { audiences: vec!["bank".to_owned()], ..trusting.clone() };
+    let forged = Signer::p256().token("one", &json!({"iss": "iss", "aud": "shop", "exp": NOW}));
+    assert_eq!(error(&with_new_key, &token, NOW).await, "Jwt verification fails");
+    assert_eq!(error(&for_bank, &token, NOW).await, "Audiences in Jwt are not allowed");
+    assert_eq!(error(&trusting, &token, NOW + 61).await, "Jwt is expired");
+    assert_eq!(error(&trusting, &forged, NOW).await, "Jwt verification fails");
+    assert_eq!(store.signatures().bytes(), token.len());
+}
+
+#[tokio::test]
+async fn remembered_tokens_take_bounded_memory() {
+    let key = Signer::ed25519();
+    let store = nothing();
+    let rules = [Arc::new(rule("iss", inline(&[key.jwk("one")])))];
+
+    for number in 0..200 {
+        let token = key.token("one", &json!({"iss": "iss", "jti": format!("{number:010000}")}));
+        assert!(authenticate(&store, &rules, &mut bearer(&token), NOW).await.is_ok());
+        assert!((token.len()..=1 << 20).contains(&store.signatures().bytes()));
+    }
+}
+
+#[tokio::test]
 async fn a_required_token_is_not_replaced_by_another() {
     let key = Signer::p256();
     let optional = |issuer| rule(issuer, inline(&[key.jwk("one")]));
