@@ -71,8 +71,9 @@ impl Node {
         let role = self.role_of(request)?;
         let caller = Caller { id: peer.id.clone(), role, operator, peer, instance, permission };
 
+        // Setting roots needs a root's key, which proves more than the credential. A restore enables renewal with it.
         let is_revocable = caller.operator.as_ref().is_some_and(|operator| *operator != Operator::RootHolder);
-        if is_revocable && !permission.only_reads() {
+        if is_revocable && !permission.only_reads() && permission != Permission::SetRoots {
             self.until_restore_is_confirmed().await?;
         }
         self.check(&caller).await?;

@@ -117,7 +117,7 @@ async fn a_learner_becomes_the_hub_and_the_old_node_stops_when_it_returns() {
     scenario.sh(&format!("docker kill {NORTH}")).await;
     assert_says(&refusal(&scenario, "hub recover --on kind-east").await, "the hub has no node in kind-east");
     assert_says(&refusal(&scenario, "hub recover --on kind-west").await, "pass -y");
-    assert_says(&hubctl(&scenario, "hub recover --on kind-west -y").await, "later changes are lost");
+    assert_says(&hubctl(&scenario, "hub recover --on kind-west -y").await, "new credentials are lost");
     assert_says(&hubctl(&scenario, "hub recover --on kind-west").await, "the hub already");
     assert_says(&hubctl(&scenario, "token list").await, "acknowledged");
     export(&scenario, "after-recovery").await;
