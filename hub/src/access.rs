@@ -71,7 +71,8 @@ impl Node {
         let role = self.role_of(request)?;
         let caller = Caller { id: peer.id.clone(), role, operator, peer, instance, permission };
 
-        // Setting roots needs a root's key, which proves more than the credential. A restore enables renewal with it.
+        // A restored hub may not know yet that this credential was revoked. Setting roots is exempt, because it also needs
+        // the root's key.
         let is_revocable = caller.operator.as_ref().is_some_and(|operator| *operator != Operator::RootHolder);
         if is_revocable && !permission.only_reads() && permission != Permission::SetRoots {
             self.until_restore_is_confirmed().await?;
