@@ -38,7 +38,7 @@ pub(crate) fn allocate(
         let mut slot = first_slot(host);
         let mut tries = 0;
         while used.contains(&slot) || addresses(range, slot).iter().any(|address| taken.contains(address)) {
-            slot = if slot >= MAX_SLOT { 1 } else { slot + 1 };
+            slot = next_slot(slot);
             tries += 1;
             // All slots are in use; requests reach such a host only by its name.
             if tries >= u32::from(MAX_SLOT) {
@@ -49,6 +49,25 @@ pub(crate) fn allocate(
         found.insert((*host).to_owned(), addresses(range, slot));
     }
     found
+}
+
+/// The addresses that decide whether a host can come or go without changing what [`allocate`] gives the others.
+pub(crate) struct FirstChoice {
+    /// The host gets these if nobody has them.
+    pub(crate) own: [IpAddr; 2],
+    /// Whoever has found the host's addresses in use has tried these next.
+    pub(crate) following: [IpAddr; 2],
+}
+
+impl FirstChoice {
+    pub(crate) fn of(range: AddressRange, host: &str) -> Self {
+        let slot = first_slot(host);
+        Self { own: addresses(range, slot), following: addresses(range, next_slot(slot)) }
+    }
+}
+
+fn next_slot(slot: u16) -> u16 {
+    if slot >= MAX_SLOT { 1 } else { slot + 1 }
 }
 
 fn addresses(range: AddressRange, slot: u16) -> [IpAddr; 2] {

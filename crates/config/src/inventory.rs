@@ -2,6 +2,7 @@
 
 mod annotations;
 mod configuration;
+mod declared;
 mod kubernetes;
 mod lost;
 mod shared;
@@ -17,6 +18,7 @@ use imbl::OrdMap;
 use mesh::model::{Labels, MtlsMode};
 
 pub use configuration::{Configuration, is_route};
+pub use declared::DeclaredSlices;
 pub use lost::{LostObject, Outline};
 pub use shared::SharedInventory;
 pub use slices::Slices;

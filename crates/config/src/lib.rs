@@ -49,8 +49,8 @@ pub use compile::{Compiler, compile, gateway_api};
 pub use finding::{Code, Finding, Severity};
 pub use finding_set::FindingSet;
 pub use inventory::{
-    Configuration, Inventory, LostObject, Outline, Pod, SharedInventory, Slices, Substitute, Unread, is_route,
-    is_substitute,
+    Configuration, DeclaredSlices, Inventory, LostObject, Outline, Pod, SharedInventory, Slices, Substitute, Unread,
+    is_route, is_substitute,
 };
 pub use mesh_config::read_manifests;
 pub use object::{key_of, reference_of};

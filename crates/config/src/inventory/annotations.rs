@@ -9,6 +9,7 @@ use federation_crds::{
     SERVICE_ACCOUNT_ANNOTATION, SERVICE_NAME_LABEL,
 };
 use k8s_openapi::api::core::v1::ObjectReference;
+use k8s_openapi::api::discovery::v1::Endpoint;
 use mesh::CollectTree as _;
 use mesh::model::{Labels, MtlsMode};
 
@@ -107,8 +108,7 @@ fn add_endpoints(
     let own_name = slice.metadata.name.clone().unwrap_or_default();
     let mut contradicted = Vec::new();
     for (index, endpoint) in slice.endpoints.iter_mut().flatten().enumerate() {
-        let target = endpoint.target_ref.take().and_then(|target| target.name);
-        let name = target.unwrap_or_else(|| format!("{own_name}-{index}"));
+        let name = pod_name(&own_name, index, endpoint);
         let pod = pods.entry(format!("{namespace}/{name}")).or_default();
         contradicted.extend(pod.merge(description).into_iter().map(|annotation| (name.clone(), annotation)));
         let addresses = endpoint.addresses.iter().filter_map(|address| address.parse::<IpAddr>().ok());
@@ -117,6 +117,12 @@ fn add_endpoints(
             Some(ObjectReference { kind: Some("Pod".to_owned()), name: Some(name), ..ObjectReference::default() });
     }
     contradicted
+}
+
+/// The name of the pod of an endpoint, given the name of its slice and its position there.
+pub(super) fn pod_name(slice: &str, index: usize, endpoint: &Endpoint) -> String {
+    let target = endpoint.target_ref.as_ref().and_then(|target| target.name.clone());
+    target.unwrap_or_else(|| format!("{slice}-{index}"))
 }
 
 impl Description {

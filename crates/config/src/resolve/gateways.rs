@@ -95,12 +95,13 @@ impl Gateways {
     pub(crate) fn of(store: &Store) -> Arc<Self> {
         store.memo(Stage::Names, &(), |store, ()| {
             let manifests = store.objects(&[Kind::Gateway]);
-            let all = Self::resolve(
-                &manifests,
-                &GatewayApi::of(store),
-                store.possible_gateways(),
-                &store.mesh_config.root_namespace,
-            );
+            let api = GatewayApi::of(store);
+            let root = &store.mesh_config.root_namespace;
+            // In a directory any pod may run a Gateway, so the coming and going of pods matters only if there is one.
+            let all = match manifests.is_empty() && api.gateways.is_empty() {
+                true => Self::resolve(&manifests, &api, store.labelled_gateways(), root),
+                false => Self::resolve(&manifests, &api, store.possible_gateways(), root),
+            };
             all.gateway_pods.iter().for_each(|pod| GATEWAY_PODS.write(&store.graph, pod, ()));
             all
         })

@@ -12,6 +12,7 @@ use imbl::OrdMap;
 use incremental::{Graph, Input};
 use mesh::model::{Endpoint, Labels, MeshInfo, Namespace, ServiceName, Workload, changed_keys, changed_shared_keys};
 
+use super::gateways::is_labelled_as_gateway;
 use super::input::{ImportedService, SharedInput};
 use super::local::{LocalCluster, LocalService};
 use super::scoping::Scoping;
@@ -46,6 +47,7 @@ enum Read<'a> {
     ServicesIn(&'a Namespace),
     WorkloadsIn(&'a str),
     PossibleGateways,
+    LabelledGateways,
     UnmeshedWorkloads,
     PodAddress(IpAddr),
 }
@@ -131,9 +133,14 @@ impl Store {
             self.workloads().touch(key);
             self.graph.touch(&Read::WorkloadsIn(namespace_of_key(key)));
         }
-        if pods.iter().chain(&workloads).any(|key| possible_gateway(before, key) != possible_gateway(&self.local, key))
-        {
-            self.graph.touch(&Read::PossibleGateways);
+        for key in pods.iter().chain(&workloads) {
+            let versions = [before, &self.local].map(|local| possible_gateway(local, key));
+            if versions[0] != versions[1] {
+                self.graph.touch(&Read::PossibleGateways);
+                if versions.into_iter().flatten().any(is_labelled_as_gateway) {
+                    self.graph.touch(&Read::LabelledGateways);
+                }
+            }
         }
         workloads.into_iter().cloned().map(Subject::Workload).collect()
     }
@@ -294,6 +301,13 @@ impl Store {
     pub(crate) fn possible_gateways(&self) -> impl Iterator<Item = (&String, &Labels)> {
         self.graph.read(&Read::PossibleGateways);
         self.local.workloads.keys().filter_map(|key| Some((key, possible_gateway(&self.local, key)?)))
+    }
+
+    /// Those of [`Self::possible_gateways`] that are labelled as gateways.
+    pub(crate) fn labelled_gateways(&self) -> impl Iterator<Item = (&String, &Labels)> {
+        self.graph.read(&Read::LabelledGateways);
+        let possible = self.local.workloads.keys().filter_map(|key| Some((key, possible_gateway(&self.local, key)?)));
+        possible.filter(|(_, labels)| is_labelled_as_gateway(labels))
     }
 }
 

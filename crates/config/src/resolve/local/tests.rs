@@ -284,3 +284,30 @@ ports:
     let torn = local(&names(53)).problems;
     assert!(torn.iter().any(|problem| problem.contains("TCP port 53 and UDP port 53")), "{torn:?}");
 }
+
+#[test]
+fn services_whose_automatic_addresses_collide_get_those_of_a_whole_build_in_any_order() {
+    use crate::auto_addresses::{AddressRange, FirstChoice};
+
+    let choice = |number: &u32| FirstChoice::of(AddressRange::Services, &format!("shop/s{number}"));
+    let wanting = |addresses| (1..).find(|number| choice(number).own == addresses).unwrap();
+    let numbers = [0, wanting(choice(&0).own), wanting(choice(&0).following), u32::MAX];
+
+    let trust_domain = "east.demo".parse().unwrap();
+    let inventory = |subset: usize| {
+        let present = numbers.iter().enumerate().filter(|(bit, _)| subset >> bit & 1 == 1);
+        let text = String::from_iter(present.map(|(_, number)| {
+            format!("---\n{{apiVersion: v1, kind: Service, metadata: {{name: s{number}, namespace: shop}}, spec: {{ports: [{{port: 80}}]}}}}\n")
+        }));
+        let manifests =
+            if subset == 0 { Vec::new() } else { federation_crds::parse_manifests(&text, "a.yaml").unwrap() };
+        SharedInventory::from(Inventory::from_manifests(manifests))
+    };
+    let versions = Vec::from_iter((0..16).map(inventory).map(|it| (build(&it.to_inventory(), &trust_domain), it)));
+
+    for (previous, before) in &versions {
+        for (expected, after) in &versions {
+            assert_eq!(update(previous, before, after, &trust_domain), *expected);
+        }
+    }
+}

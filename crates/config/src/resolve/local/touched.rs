@@ -7,15 +7,18 @@ use std::net::IpAddr;
 use federation_crds::{EndpointSlice, Kind};
 use imbl::OrdMap;
 use mesh::CollectTree as _;
-use mesh::model::changed_shared_keys;
+use mesh::model::{ServiceName, changed_shared_keys};
 
-use super::cluster::LocalCluster;
+use super::cluster::{LocalCluster, LocalService};
 use super::exported_hosts;
-use crate::auto_addresses::AddressRange;
+use crate::auto_addresses::{AddressRange, FirstChoice};
 use crate::inventory::slices::{Mention, address_of, as_slice, named_pod, service_of};
 use crate::inventory::{Inventory, Pod, SharedInventory};
 use crate::object::namespace;
 use crate::resolve::addresses::{PodAddresses, endpoint_name};
+
+/// Each Service with an automatic address is compared with all others. With more of them, a whole build is faster.
+const REDEFINED_MAX: usize = 32;
 
 /// Namespace and name of a service.
 type ServiceKey<'a> = (&'a str, &'a str);
@@ -30,8 +33,8 @@ pub(super) struct Touched<'a> {
     workloads: BTreeSet<WorkloadKey<'a>>,
     /// Also the other services of these workloads: a workload has the ports of all.
     needed: BTreeSet<ServiceKey<'a>>,
-    /// Whether a Service came, went or changed.
-    has_other_services: bool,
+    /// The services whose Service came, went or changed.
+    redefined: BTreeSet<ServiceKey<'a>>,
 }
 
 impl<'a> Touched<'a> {
@@ -44,7 +47,8 @@ impl<'a> Touched<'a> {
         }
         let mut services: BTreeSet<_> = after.slices.changed_since(&before.slices).map(service_of).collect_tree();
         let objects = after.manifests.changed_since(&before.manifests);
-        let has_other_services = objects.iter().any(|key| key.kind == Kind::Service);
+        let redefined = objects.iter().filter(|key| key.kind == Kind::Service);
+        let redefined = redefined.map(|key| (key.namespace.as_str(), key.name.as_str())).collect_tree();
         for key in objects {
             match key.kind {
                 Kind::Service | Kind::ServiceExport if !after.manifests.has_entries_in(&key.namespace) => {
@@ -71,7 +75,7 @@ impl<'a> Touched<'a> {
             workloads.extend(own.into_iter().filter_map(as_slice).flat_map(|slice| workloads_of(slice, owners)));
         }
         let needed = &services | &served_by(&workloads, versions);
-        Some(Self { services, workloads, needed, has_other_services })
+        Some(Self { services, workloads, needed, redefined })
     }
 
     /// The objects from which what is touched is built as from the whole.
@@ -89,20 +93,21 @@ impl<'a> Touched<'a> {
         Inventory { pods, ..part }
     }
 
-    /// Replaces what is touched by what was built from [`Self::part_of`], before and after the change. `None` if an
-    /// automatic address may come or go, because those depend on all services.
+    /// Replaces what is touched by what was built from [`Self::part_of`], before and after the change. `None` if the
+    /// automatic address of another service may change.
     pub(super) fn replace(&self, mut whole: LocalCluster, [old, mut new]: [LocalCluster; 2]) -> Option<LocalCluster> {
-        for name in self.services.iter().filter_map(|(namespace, name)| format!("{namespace}/{name}").parse().ok()) {
-            let [before, after] = [&old, &new].map(|it| it.services.get(&name).map(|service| &service.addresses));
-            let is_readdressed = before != after;
-            if before.into_iter().chain(after).flatten().any(|it| AddressRange::Services.contains(*it))
-                && self.has_other_services
-            {
-                return None;
-            }
+        if self.redefined.len() > REDEFINED_MAX
+            && [&old, &new].iter().any(|it| it.services.values().any(has_automatic_address))
+        {
+            return None;
+        }
+
+        for key @ (namespace, name) in &self.services {
+            let Ok(name) = format!("{namespace}/{name}").parse() else { continue };
             let mut service = new.services.remove(&name);
-            if let Some((service, known)) = service.as_mut().zip(whole.services.get(&name)).filter(|_| !is_readdressed)
-            {
+            if self.redefined.contains(key) {
+                keeps_other_addresses(&whole, &name, service.as_ref()).then_some(())?;
+            } else if let Some((service, known)) = service.as_mut().zip(whole.services.get(&name)) {
                 service.addresses.clone_from(&known.addresses);
             }
             whole.invalid_exports.remove(&name);
@@ -121,6 +126,26 @@ impl<'a> Touched<'a> {
             whole.problems.remove(whole.problems.iter().rposition(|it| *it == problem)?);
         }
         Some(whole)
+    }
+}
+
+fn has_automatic_address(service: &LocalService) -> bool {
+    service.addresses.iter().any(|address| AddressRange::Services.contains(*address))
+}
+
+/// Whether a service can come, go or change, and every service has the automatic addresses that a whole build gives it.
+fn keeps_other_addresses(whole: &LocalCluster, name: &ServiceName, next: Option<&LocalService>) -> bool {
+    let known = whole.services.get(name);
+    if !known.into_iter().chain(next).any(has_automatic_address) {
+        return true;
+    }
+
+    let choice = FirstChoice::of(AddressRange::Services, &name.to_string());
+    let mut in_use = whole.services.values().flat_map(|service| &service.addresses);
+    match (known, next) {
+        (None, Some(new)) => new.addresses == choice.own && !in_use.any(|it| choice.own.contains(it)),
+        (Some(old), None) => old.addresses == choice.own && !in_use.any(|it| choice.following.contains(it)),
+        _ => false,
     }
 }
 
