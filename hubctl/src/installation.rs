@@ -173,11 +173,19 @@ impl Installation {
         }
     }
 
-    /// Every import that the exports of the clusters imply.
-    pub(crate) async fn imports(&self) -> Vec<Import> {
+    /// The manifests of a fleet's clusters. It is empty for other installations, whose objects take long to read.
+    pub(crate) fn fleet_manifests(&self) -> Vec<ClusterManifests> {
+        match &self.backend {
+            Backend::Fleet(fleet) => fleet.declared(),
+            Backend::Kubernetes(_) | Backend::Hosts(_) => Vec::new(),
+        }
+    }
+
+    /// Every import that the exports of the clusters imply. `of_fleet` is the result of [`Self::fleet_manifests`].
+    pub(crate) async fn imports(&self, of_fleet: &[ClusterManifests]) -> Vec<Import> {
         let mut imports = kubernetes::imports(&self.clusters).await;
         if let Backend::Fleet(fleet) = &self.backend
-            && let Some(planned) = fleet.imports()
+            && let Some(planned) = fleet.imports(of_fleet)
         {
             // Only the agents know of machines, and of other members that are not in the fleet file.
             imports.retain(|import| self.clusters.iter().all(|cluster| cluster.name != import.from));

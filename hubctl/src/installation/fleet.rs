@@ -26,8 +26,10 @@ pub(crate) trait RunningFleet: Debug + Send + Sync {
     fn kind_contexts(&self) -> Option<Vec<NamedContext>>;
     fn clusters(&self) -> Vec<Cluster>;
     fn agent_directory(&self, cluster: &str) -> PathBuf;
-    /// `None` if only the agents know.
-    fn imports(&self) -> Option<Vec<Import>>;
+    /// What is in the directories of all clusters.
+    fn declared(&self) -> Vec<ClusterManifests>;
+    /// The imports that the [declared](Self::declared) manifests imply; `None` if only the agents know.
+    fn imports(&self, declared: &[ClusterManifests]) -> Option<Vec<Import>>;
     /// What the agents read, with `newer` on top of what one of them has, or each.
     fn manifests(&self, newer: &[Manifest], of: Option<&ClusterName>) -> Vec<ClusterManifests>;
     fn names_of_addresses(&self, cluster: &str) -> BTreeMap<IpAddr, String>;

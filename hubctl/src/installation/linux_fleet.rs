@@ -43,8 +43,12 @@ impl RunningFleet for Fleet {
         self.layout.agent(cluster)
     }
 
-    fn imports(&self) -> Option<Vec<Import>> {
-        imports(self)
+    fn declared(&self) -> Vec<ClusterManifests> {
+        fleet_manifests(self, None)
+    }
+
+    fn imports(&self, declared: &[ClusterManifests]) -> Option<Vec<Import>> {
+        imports(declared)
     }
 
     fn manifests(&self, newer: &[Manifest], of: Option<&ClusterName>) -> Vec<ClusterManifests> {
@@ -121,13 +125,12 @@ fn pod(plan: &PodPlan) -> Pod {
 
 /// By the manifests that the clusters have now, because exports may have been applied or deleted since the fleet started.
 /// `None` if a file is invalid: only the agent knows its last valid content.
-fn imports(fleet: &Fleet) -> Option<Vec<Import>> {
-    let clusters = fleet_manifests(fleet, None);
+fn imports(clusters: &[ClusterManifests]) -> Option<Vec<Import>> {
     if clusters.iter().any(|cluster| !cluster.found.is_empty()) {
         return None;
     }
     let mut imports = Vec::new();
-    for from in &clusters {
+    for from in clusters {
         for to in clusters.iter().map(|to| &to.mesh.cluster).filter(|to| **to != from.mesh.cluster) {
             imports.extend(from.exported_to(to).map(|(name, service)| Import {
                 namespace: name.namespace().to_string(),

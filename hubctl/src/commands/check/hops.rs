@@ -31,11 +31,12 @@ pub(super) async fn checks(context: &Context, installation: &Installation) -> Ve
         checks.push(versions::of_clusters(installation.clusters.clone()));
     }
 
+    let of_fleet = installation.fleet_manifests();
     let (standing, leases, summaries, mut imports, records, hosts) = tokio::join!(
         Box::pin(states::standing(context, installation)),
         Box::pin(states::leases(context)),
         Box::pin(summaries::read(context)),
-        installation.imports(),
+        installation.imports(&of_fleet),
         members::records(context),
         Box::pin(exported_hosts::checks(&installation.clusters))
     );
@@ -57,7 +58,8 @@ pub(super) async fn checks(context: &Context, installation: &Installation) -> Ve
     let of_clients = installation.clusters.iter().map(unmeshed_clients::checks);
     checks.extend(join_all(of_clients).await.into_iter().flatten());
 
-    let of_gateways = join_all(installation.clusters.iter().map(|it| gateways::checks(installation, it))).await;
+    let of_gateways = installation.clusters.iter().map(|it| gateways::checks(installation, it, &of_fleet));
+    let of_gateways = join_all(of_gateways).await;
     for (cluster, of_gateways) in installation.clusters.iter().zip(of_gateways) {
         checks.extend(edges(installation, cluster));
         checks.extend(of_gateways);
@@ -98,7 +100,8 @@ fn between_clusters(clusters: &[Cluster], imports: &[Import], standing: &Standin
     };
     for import in imports.iter().filter(is_meant_to_work) {
         let to = clusters.iter().find(|cluster| cluster.name == import.to);
-        checks.extend(to.into_iter().flat_map(|to| requests::checks(import, to, &standing.observations)));
+        let of_import = to.into_iter().flat_map(|to| requests::checks(import, to, &standing.observations));
+        checks.extend(of_import.map(|check| check.limited_in(&import.to)));
     }
     checks
 }
