@@ -220,7 +220,7 @@ impl DebugState {
         admin_api::agent::Snapshot {
             revision: Some(snapshot.revision),
             resources: Some(kinds.into_iter().collect()),
-            shared: Some(snapshot.shared_services.clone()),
+            shared: Some(snapshot.shared_services.iter().cloned().collect()),
         }
     }
 }

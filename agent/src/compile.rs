@@ -31,7 +31,6 @@ use crate::exports::{ExportedConfigs, is_exported};
 use crate::listeners::ServicePortKey;
 use addresses::AddressIndex;
 use changes::Changes;
-use imports::{imported, unmeshed_ports};
 use sources::Inputs;
 
 pub(crate) use leaving::LeavingPods;
@@ -48,7 +47,9 @@ pub struct Compiler {
     workloads: OrdMap<String, Workload>,
     imported: OrdMap<ServiceName, ImportedService>,
     config: config::Compiler,
-    exported: Arc<ExportedConfigs>,
+    exported: ExportedConfigs,
+    /// The ports that should have listeners.
+    unmeshed_ports: BTreeSet<ServicePortKey>,
     listeners: BTreeMap<ServicePortKey, u16>,
     addresses: AddressIndex,
     snapshot: Snapshot,
@@ -72,7 +73,8 @@ impl Compiler {
             sources: Sources::new(sources.mesh.clone(), Arc::default()),
             workloads: OrdMap::new(),
             imported: OrdMap::new(),
-            exported: Arc::default(),
+            exported: OrdMap::new(),
+            unmeshed_ports: BTreeSet::new(),
             listeners: BTreeMap::new(),
             addresses: AddressIndex::default(),
             snapshot: Snapshot::default(),
@@ -87,14 +89,14 @@ impl Compiler {
         let content = Arc::clone(&self.sources.content);
         let mut changes = Changes::between(&before, &self.sources);
         workloads::update(&mut self.workloads, &self.sources, &changes.workloads);
-        if before.accepted != self.sources.accepted {
-            self.imported = imported(&self.sources).into();
-        }
+        imports::update_imported(&mut self.imported, &self.sources, &changes.imports);
         self.addresses.touch(content.local.pod_addresses.changed_since(&before.content.local.pod_addresses));
         self.addresses.touch(addresses_of(&self.sources, &changes.workloads));
         self.configure(&mut changes);
 
-        let listeners = allocate(&unmeshed_ports(self.config.configured(), &self.sources));
+        let configured = self.config.configured();
+        imports::update_unmeshed_ports(&mut self.unmeshed_ports, configured, &self.sources, &changes.services);
+        let listeners = allocate(&self.unmeshed_ports);
         changes.services.extend(changed_keys(&self.listeners, &listeners).into_iter().map(|(name, _)| name.clone()));
         self.listeners = listeners;
         let losses = content.losses();
@@ -127,8 +129,8 @@ impl Compiler {
         config::analyze::Members { trust_domains, is_complete: false }
     }
 
-    /// The same `Arc` for as long as they stay the same.
-    pub(crate) fn exported_configs(&self) -> &Arc<ExportedConfigs> {
+    /// The compiled configuration of each exported service.
+    pub(crate) fn exported_configs(&self) -> &ExportedConfigs {
         &self.exported
     }
 
@@ -178,10 +180,8 @@ impl Compiler {
             self.addresses.set(name, service.as_ref());
             let exported = self.sources.content.local.services.get(name).filter(|it| is_exported(it));
             let config = exported.map(|_| inputs.configured.services.get(name).cloned().unwrap_or_default());
-            if self.exported.get(name) != config.as_deref() {
-                let all = Arc::make_mut(&mut self.exported);
-                all.remove(name);
-                all.extend(config.map(|config| (name.clone(), Arc::unwrap_or_clone(config))));
+            if self.exported.get(name) != config.as_ref() {
+                self.exported = self.exported.alter(|_| config, name.clone());
             }
         }
         self.addresses.put_changed(&mut self.snapshot, &inputs);

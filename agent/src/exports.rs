@@ -1,40 +1,51 @@
 //! The cluster's exports: from local services to signed facts in the hub.
 //!
-//! [`plan_exports`] is pure; [`signed_exports`] keeps what was signed, with the serials, on disk; [`reconcile`] brings
-//! the hub in sync with it.
+//! [`requested`] builds the exports, and [`planner`] decides which of them to sign and to send; both are pure.
+//! [`signed_exports`] keeps what was signed, with the serials, on disk. [`reconcile`] is the task around them.
+//!
+//! **Guarantee:** the hub gets the exports that the cluster's objects ask for. A change of one export builds, signs and
+//! sends only that export.
 
 pub(crate) mod conditions;
+mod export_set;
 mod global_positions;
 mod groups;
 mod outbox;
-mod planned;
+pub(crate) mod planner;
 mod pod_range;
 mod quota;
 pub(crate) mod reconcile;
 mod refused;
 mod relay_request;
+mod requested;
 mod saver;
 pub(crate) mod shortfall;
 pub(crate) mod signed_exports;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use api::trust::{Export, Group, Pod, Port, UnmeshedPod};
+use imbl::OrdMap;
 use mesh::CollectTree as _;
-use mesh::model::{ClusterName, Endpoint, GroupKey, HostHop, HostPort, PortTransport, ServiceConfig, ServiceName};
+use mesh::model::{Endpoint, GroupKey, HostHop, HostPort, PortTransport, ServiceConfig, ServiceName};
 
+use config::LocalService;
 use config::local::Unmeshed;
 use config::resolve::lost::Losses;
-use config::{LocalCluster, LocalService};
 
+use crate::outdated::Outdated;
+use export_set::ExportSet;
+pub use export_set::GlobalPositions;
 use global_positions::Positions;
 pub use mesh::model::{EXPORTED_GROUPS_MAX as MAX_GROUPS, EXPORTED_PODS_MAX as MAX_PODS};
+use requested::{Context, RequestedExport, RequestedExports};
 
 /// Target ports of one headless export; others are reachable at their service port only.
 pub const MAX_TARGET_PORTS: usize = 256;
 
 /// The compiled configuration of each exported service.
-pub type ExportedConfigs = BTreeMap<ServiceName, ServiceConfig>;
+pub type ExportedConfigs = OrdMap<ServiceName, Arc<ServiceConfig>>;
 
 /// One change towards the requested exports. Serials are assigned when it is applied.
 #[derive(Debug, Clone, PartialEq)]
@@ -51,25 +62,27 @@ pub enum ExportChange {
     Withdraw(ServiceName),
 }
 
-/// Compares the requested exports with the last signed ones. `now` (Unix seconds) dates exports whose ServiceExport has
-/// no time; `labels` distinguish groups.
-pub fn plan_exports(
-    cluster: &ClusterName,
-    labels: &BTreeSet<String>,
-    local: &LocalCluster,
-    configs: &ExportedConfigs,
-    signed: &BTreeMap<ServiceName, Export>,
-    now: u64,
-) -> Vec<ExportChange> {
-    let mut steps = Vec::new();
-    let mut positions = Positions::of(signed);
+impl ExportChange {
+    fn service(&self) -> Option<ServiceName> {
+        match self {
+            Self::Publish { export, .. } => name_of(export),
+            Self::Withdraw(name) => Some(name.clone()),
+        }
+    }
+}
 
-    // A new export waits for its routes, or a canary would get requests meanwhile.
-    for (name, config) in configs {
+/// Compares the outdated ones of the requested exports with the last signed ones. `now` (Unix seconds) dates exports
+/// whose ServiceExport has no time.
+fn plan_exports(requested: &RequestedExports, signed: &ExportSet, outdated: &Outdated, now: u64) -> Vec<ExportChange> {
+    let mut steps = Vec::new();
+    let mut positions = None;
+
+    for (name, requested) in requested.among(outdated) {
         let previous = signed.get(name);
-        let created_at = previous.map_or(now, |previous| previous.created_at);
-        let Some(mut export) = requested_export((cluster, labels), local, (name, config), created_at) else { continue };
-        if local.services.get(name).and_then(|it| it.export.as_ref()).is_some_and(|it| it.has_global_addresses) {
+        let created_at = requested.created_at.or(previous.map(|previous| previous.created_at)).unwrap_or(now);
+        let mut export = Export { created_at, ..requested.export.clone() };
+        if requested.has_global_addresses {
+            let positions = positions.get_or_insert_with(|| Positions::of(signed.global_positions()));
             export.global_positions = positions.assign(name, &export.pods, previous);
         }
 
@@ -82,27 +95,24 @@ pub fn plan_exports(
         }
     }
 
-    let wanted = |name: &ServiceName| local.services.get(name).is_some_and(|service| service.export.is_some());
-    steps.extend(signed.keys().filter(|name| !wanted(name)).cloned().map(ExportChange::Withdraw));
+    let unwanted = signed.among(outdated).into_iter().filter(|(name, _)| !requested.is_wanted(name));
+    steps.extend(unwanted.map(|(name, _)| ExportChange::Withdraw(name.clone())));
     steps
 }
 
-/// Builds the export of a service, without a serial and without the positions of global addresses. `created_at` applies
-/// if the ServiceExport has no creation time.
-fn requested_export(
-    (cluster, labels): (&ClusterName, &BTreeSet<String>),
-    local: &LocalCluster,
-    (name, config): (&ServiceName, &ServiceConfig),
-    created_at: u64,
-) -> Option<Export> {
-    let service = local.services.get(name)?;
+/// Builds the export of a service, if it is exported.
+fn requested_export(context: &Context, name: &ServiceName) -> Option<RequestedExport> {
+    let Context { cluster, labels, .. } = context;
+    let config = context.configs().get(name)?;
+    let service = context.services().get(name)?;
     let requested = service.export.as_ref()?;
-    let routing = config::exported_routing(cluster, &|name| local.services.get(name), name, config);
-    let created_at = requested.created_at.unwrap_or(created_at);
+
+    let routing = config::exported_routing(cluster, &|name| context.services().get(name), name, config);
     let endpoints: Vec<_> = service.endpoints.iter().filter(|it| it.belongs_to(name.namespace())).collect();
     let groups = groups::groups(&endpoints, labels, &routing);
-    let network = local.network.as_ref().filter(|_| service.headless && requested.unmeshed != Unmeshed::Deny);
-    Some(Export {
+    let network = context.network().filter(|_| service.headless && requested.unmeshed != Unmeshed::Deny);
+
+    let export = Export {
         cluster: cluster.to_string(),
         serial: 0,
         namespace: name.namespace().to_string(),
@@ -112,7 +122,7 @@ fn requested_export(
         groups,
         routes: routing.routes.iter().map(Into::into).collect(),
         to_clusters: requested.to_clusters.iter().map(ToString::to_string).collect(),
-        created_at,
+        created_at: 0,
         headless: service.headless,
         session_affinity_seconds: service.session_affinity.unwrap_or(0),
         labels: requested.labels.clone(),
@@ -127,6 +137,12 @@ fn requested_export(
         target_ports: target_ports(service),
         network: network.cloned().unwrap_or_default(),
         unmeshed_pods: network.map(|_| unmeshed_pods(service)).unwrap_or_default(),
+    };
+    Some(RequestedExport {
+        name: name.clone(),
+        export,
+        created_at: requested.created_at,
+        has_global_addresses: requested.has_global_addresses,
     })
 }
 
@@ -138,13 +154,10 @@ fn tls_ports(name: &ServiceName, service: &LocalService, config: &ServiceConfig)
 }
 
 /// Leaves exports as they are signed where a lost object may be why they differ: the gateways keep those services too.
-fn keep_while_lost(steps: &mut Vec<ExportChange>, signed: &BTreeMap<ServiceName, Export>, losses: &Losses<'_>) {
+fn keep_while_lost(steps: &mut Vec<ExportChange>, signed: &ExportSet, losses: &Losses<'_>) {
     for (_, reach) in &losses.all {
-        let is_held = |name: &ServiceName| signed.contains_key(name) && reach.services.contains(&name.to_string());
-        steps.retain(|step| match step {
-            ExportChange::Publish { export, .. } => !name_of(export).is_some_and(|name| is_held(&name)),
-            ExportChange::Withdraw(name) => !is_held(name),
-        });
+        let is_held = |name: ServiceName| signed.get(&name).is_some() && reach.services.contains(&name.to_string());
+        steps.retain(|step| !step.service().is_some_and(is_held));
     }
 }
 
@@ -196,10 +209,11 @@ fn sctp_ports(service: &LocalService) -> Vec<Port> {
     service.names.ports.iter().filter(|port| port.transport == PortTransport::Sctp).map(port).collect()
 }
 
-/// Whether two exports are the same but for counts and lists of pods, of which none becomes or stops being empty.
-fn differ_in_counts_only(previous: &Export, next: &Export) -> bool {
+/// Whether two exports are the same but for their serials, counts and lists of hashed pods, of which none becomes or
+/// stops being empty.
+pub(crate) fn differ_in_counts_only(previous: &Export, next: &Export) -> bool {
     let zeroed = |export: &Export| {
-        let mut export = export.clone();
+        let mut export = Export { serial: 0, ..export.clone() };
         for group in &mut export.groups {
             group.healthy = u32::from(group.healthy > 0);
             group.hashed_pods = group.hashed_pods.first().map(|_| String::new()).into_iter().collect();

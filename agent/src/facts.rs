@@ -9,18 +9,18 @@ mod history;
 mod importer;
 mod mirror;
 pub(crate) mod pods;
+mod unread;
 mod unstored;
-mod versions;
+pub(crate) mod versions;
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use api::hub::{Key, Kind, Lease, Resource};
 use hub_client::LastScope;
 use mesh::CollectTree as _;
-use mesh::model::{ClusterName, ServiceName};
+use mesh::model::ClusterName;
 use prost::Message;
 use serde::{Deserialize, Serialize};
 
@@ -28,12 +28,13 @@ use crate::imports::{
     AcceptancePolicy, AcceptedFacts, FactKind, FactRefusal, Reason, accept, scope, store, withdraw, withdrawn,
 };
 use crate::state::{self, StateError};
+pub(crate) use addresses::Addresses;
 use addresses::UnusedAddresses;
 use draining::{DrainProgress, draining};
 use history::History;
 pub(crate) use importer::Importer;
 pub(crate) use mirror::HubMirror;
-use mirror::index;
+use unread::LastRead;
 
 /// A rejection, with the hub's revision of the rejected fact.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -54,6 +55,7 @@ pub(crate) struct RemoteFacts {
     pub(crate) refused: Vec<RefusedFact>,
     /// Revision of the hub that this reflects.
     pub(crate) hub_revision: u64,
+    pub(crate) last_read: LastRead,
 }
 
 impl RemoteFacts {
@@ -67,7 +69,7 @@ impl RemoteFacts {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct HubFacts {
     /// Clusterset addresses; see [`addresses`].
-    pub(crate) addresses: BTreeMap<ServiceName, Vec<IpAddr>>,
+    pub(crate) addresses: Addresses,
     /// Clusters whose lease ran out, and since when (Unix milliseconds).
     pub(crate) stale: BTreeMap<ClusterName, u64>,
     /// Clusters that drain or leave.
@@ -81,26 +83,33 @@ pub(crate) struct HubFacts {
     pub(crate) pod_ranges: pods::PodRanges,
 }
 
+impl HubFacts {
+    /// Whether time alone can still change the share of a cluster.
+    pub(crate) fn has_changing_share(&self, now_ms: u64) -> bool {
+        self.draining.values().any(|drain| drain.is_changing(now_ms))
+    }
+}
+
 /// Reads the mirror: accepts facts on top of those accepted before. `now_ms` is the local clock, in Unix milliseconds.
+///
+/// It reads every member, but only the exports and addresses that have changed since `previous` was imported.
 pub(crate) fn import(
     previous: &RemoteFacts,
     policy: &AcceptancePolicy,
     mirror: &HubMirror,
     now_ms: u64,
 ) -> RemoteFacts {
-    let mut facts = RemoteFacts { refused: Vec::new(), hub_revision: mirror.revision, ..previous.clone() };
-    facts.history = previous.history.follow(&previous.accepted, mirror, previous.hub_revision, now_ms);
-    for resource in mirror.resources.values().filter(|it| !it.key.as_ref().is_some_and(|key| facts.history.awaits(key)))
-    {
-        if let Err(refusal) = accept(&mut facts.accepted, policy, resource) {
-            facts.refused.push(RefusedFact { refusal, revision: resource.revision });
-        }
-    }
-    for key in present_keys(&facts.accepted) {
-        if !mirror.resources.contains_key(&index(&key)) && !facts.history.awaits(&key) {
-            withdraw(&mut facts.accepted, &key);
-        }
-    }
+    let mut facts = RemoteFacts {
+        refused: Vec::new(),
+        hub_revision: mirror.revision,
+        last_read: LastRead::of(mirror),
+        history: previous.history.follow(&previous.accepted, mirror, previous.hub_revision, now_ms),
+        ..previous.clone()
+    };
+
+    read(&mut facts, policy, mirror, &unread::members(&previous.accepted, mirror));
+    let unread = unread::services(previous, &facts, mirror);
+    read(&mut facts, policy, mirror, &unread.exports);
     if previous.history.is_new() {
         withdraw_replaced_members(&mut facts);
     }
@@ -110,17 +119,44 @@ pub(crate) fn import(
     }
 
     facts.history.memberships.follow(&mut facts.accepted, now_ms);
-    withdrawn::forget(&mut facts.accepted);
+    if unread.is_everything || withdrawn::may_forget(&previous.accepted, &facts.accepted) {
+        withdrawn::forget(&mut facts.accepted);
+    }
 
     follow_scopes(&mut facts, &previous.accepted, policy, mirror);
-    facts.unused_addresses.expire(&mut facts.hub_facts.addresses, &facts.accepted, mirror, now_ms);
-    addresses::add_new(&mut facts.hub_facts.addresses, mirror);
-    let members = facts.accepted.members.keys().chain([&policy.own]);
-    facts.hub_facts.pod_ranges = pods::follow_ranges(&previous.hub_facts.pod_ranges, members, mirror);
-    facts.hub_facts.pods = pods::assign_numbers(&facts.hub_facts.pods, &facts.accepted, &facts.hub_facts.pod_ranges);
+    let changed = facts.accepted.changed_exports(&previous.accepted);
+    let mut addressed = unread.addresses;
+    addressed.extend(changed.iter().copied().cloned());
+
+    let HubFacts { addresses, pods, pod_ranges, .. } = &mut facts.hub_facts;
+    facts.unused_addresses.update(addresses, &addressed, &facts.accepted, mirror, now_ms);
+    facts.unused_addresses.expire(addresses, now_ms);
+    addresses::add_new(addresses, &addressed, mirror);
+
+    *pod_ranges = pods::follow_ranges(pod_ranges, facts.accepted.members.keys().chain([&policy.own]), mirror);
+    if unread.is_everything
+        || *pod_ranges != previous.hub_facts.pod_ranges
+        || pods::need_numbers(pods, &facts.accepted, &changed)
+    {
+        *pods = pods::assign_numbers(pods, &facts.accepted, pod_ranges);
+    }
+
     facts.hub_facts.stale = mirror.of_kind(Kind::Lease).filter_map(|(_, resource)| stale(resource)).collect_tree();
     facts.hub_facts.draining = drains(&previous.hub_facts, mirror, now_ms);
     facts
+}
+
+/// Accepts what the hub has under some keys, and withdraws what it no longer has.
+fn read(facts: &mut RemoteFacts, policy: &AcceptancePolicy, mirror: &HubMirror, keys: &unread::Keys) {
+    for (index, key) in keys.iter().filter(|(_, key)| !facts.history.awaits(key)) {
+        let Some(resource) = mirror.resources.get(index) else {
+            withdraw(&mut facts.accepted, key);
+            continue;
+        };
+        if let Err(refusal) = accept(&mut facts.accepted, policy, resource) {
+            facts.refused.push(RefusedFact { refusal, revision: resource.revision });
+        }
+    }
 }
 
 /// Withdraws all facts of the members whose trust bundle at the hub is not accepted or has an invalid signature. A
@@ -167,15 +203,9 @@ fn stale(resource: &Resource) -> Option<(ClusterName, u64)> {
 }
 
 fn present_keys(accepted: &AcceptedFacts) -> Vec<Key> {
-    let mut keys = Vec::new();
-    for (cluster, member) in &accepted.members {
-        let key = |kind: Kind, name: String| Key { kind: kind.into(), cluster: cluster.to_string(), name };
-        keys.extend(member.bundle.present.then(|| key(Kind::Bundle, String::new())));
-        keys.extend(member.gateways.iter().filter(|it| it.present).map(|_| key(Kind::Gateways, String::new())));
-        let exports = member.exports.iter().filter(|(_, fact)| fact.present);
-        keys.extend(exports.map(|(name, _)| key(Kind::Export, name.to_string())));
-    }
-    keys
+    let of_member =
+        |(cluster, member)| unread::member_keys(cluster, member).chain(unread::export_keys(cluster, member));
+    accepted.members.iter().map(|(cluster, member)| (cluster, &**member)).flat_map(of_member).collect()
 }
 
 fn imports_path(data_dir: &Path) -> PathBuf {

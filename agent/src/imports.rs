@@ -15,7 +15,8 @@ use std::sync::Arc;
 
 use api::trust::{Bundle, Export, GatewaySet, Signed};
 use identity::TrustBundle;
-use mesh::model::{ClusterName, ScopeRecord, ServiceName, TrustDomain};
+use imbl::OrdMap;
+use mesh::model::{ClusterName, ScopeRecord, ServiceName, TrustDomain, changed_shared_keys};
 
 pub use accept::{accept, withdraw};
 pub(crate) use accept::{check_export, signed_parts};
@@ -31,7 +32,7 @@ pub struct AcceptedFact<T> {
     pub present: bool,
 }
 
-/// The accepted facts of one cluster.
+/// The accepted facts of one cluster. Clones share the exports that they do not change.
 #[derive(Debug, Clone, PartialEq)]
 pub struct AcceptedMember {
     /// Its bundle; everything else is verified against it.
@@ -41,7 +42,7 @@ pub struct AcceptedMember {
     /// The gateways in front of it.
     pub gateways: Option<AcceptedFact<GatewaySet>>,
     /// Its exports that this cluster may see.
-    pub exports: BTreeMap<ServiceName, AcceptedFact<Export>>,
+    pub exports: OrdMap<ServiceName, Arc<AcceptedFact<Export>>>,
     /// Its rights, if they were ever limited. They are kept with the bundle, so that it is never used without them.
     pub scope: Option<ScopeRecord>,
 }
@@ -195,20 +196,64 @@ impl Reason {
     }
 }
 
+impl AcceptedFacts {
+    /// The services of which an export has changed, or may be offered to other clusters than before.
+    pub(crate) fn changed_exports<'a>(&'a self, before: &'a Self) -> BTreeSet<&'a ServiceName> {
+        let mut changed = BTreeSet::new();
+        for (cluster, new) in &self.members {
+            match before.members.get(cluster) {
+                Some(old) if Arc::ptr_eq(old, new) => {}
+                Some(old) if old.offers_like(new) => changed.extend(changed_shared_keys(&old.exports, &new.exports)),
+                old => changed.extend(old.into_iter().chain([new]).flat_map(|member| member.exports.keys())),
+            }
+        }
+
+        let gone = before.members.iter().filter(|(cluster, _)| !self.members.contains_key(*cluster));
+        changed.extend(gone.flat_map(|(_, member)| member.exports.keys()));
+        changed
+    }
+}
+
 impl AcceptedMember {
-    /// The exports that are in effect and offered to a cluster. The exporter decides to whom an export is offered, not
-    /// the hub.
+    /// The export of a service, if it is in effect and offered to a cluster. The exporter decides to whom an export is
+    /// offered, not the hub.
+    pub(crate) fn offer(&self, own: &ClusterName, name: &ServiceName) -> Option<&Export> {
+        self.exports.get(name).filter(|fact| self.is_offered(own, name, fact)).map(|fact| &fact.value)
+    }
+
+    /// Each [offer](Self::offer) to a cluster.
     pub fn offered_to(&self, own: &ClusterName) -> impl Iterator<Item = (&ServiceName, &Export)> {
-        let offered = move |export: &Export| {
-            export.to_clusters.is_empty() || export.to_clusters.iter().any(|cluster| cluster == own.as_str())
-        };
-        let accepted = self.exports.iter().filter(|_| self.bundle.present).filter(|(_, fact)| fact.present);
-        let is_in_scope = move |name: &ServiceName| {
-            self.scope.as_ref().is_none_or(|it| it.scope.allows_export(name) && it.scope.allows_peer(own))
-        };
-        accepted
-            .map(|(name, fact)| (name, &fact.value))
-            .filter(move |(name, export)| offered(export) && is_in_scope(name))
+        let offered = self.exports.iter().filter(|(name, fact)| self.is_offered(own, name, fact));
+        offered.map(|(name, fact)| (name, &fact.value))
+    }
+
+    /// The offers of some services. It takes time in proportion to their number, or to that of the exports if it is lower.
+    pub(crate) fn offers_among<'a>(
+        &self,
+        own: &ClusterName,
+        names: &'a BTreeSet<ServiceName>,
+    ) -> Vec<(&'a ServiceName, &Export)> {
+        let offer = |name| Some((name, self.offer(own, name)?));
+        if names.len() < self.exports.len() {
+            names.iter().filter_map(offer).collect()
+        } else {
+            self.exports.keys().filter_map(|name| names.get(name)).filter_map(offer).collect()
+        }
+    }
+
+    fn is_offered(&self, own: &ClusterName, name: &ServiceName, fact: &AcceptedFact<Export>) -> bool {
+        let audience = &fact.value.to_clusters;
+        self.bundle.present
+            && fact.present
+            && (audience.is_empty() || audience.iter().any(|cluster| cluster == own.as_str()))
+            && self.scope.as_ref().is_none_or(|it| it.scope.allows_export(name) && it.scope.allows_peer(own))
+    }
+
+    /// Whether an export that both versions of a member have means the same in both.
+    fn offers_like(&self, other: &Self) -> bool {
+        self.bundle.present == other.bundle.present
+            && self.scope == other.scope
+            && self.trust.trust_domain() == other.trust.trust_domain()
     }
 }
 

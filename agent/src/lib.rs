@@ -24,6 +24,8 @@ pub mod trust;
 mod work;
 
 mod admin;
+#[cfg(test)]
+mod cost;
 mod defaults;
 mod facts;
 mod host_resolver;
@@ -33,6 +35,8 @@ pub mod ip_families;
 mod kubernetes;
 mod leadership;
 mod metrics;
+mod operator_files;
+mod outdated;
 mod publish;
 mod revisions;
 mod run;

@@ -7,34 +7,35 @@ use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
+use file_changes::FileChanges;
 use identity::now_ms;
 use parking_lot::Mutex;
 
-use crate::work::{and_free_memory, pause_until};
+use crate::work::{BUSY_TICK, IDLE_TICK, and_free_memory, next_tick, pause_until, until};
 use config::{FindingSet, LostObject};
 use discovery::server::Snapshot;
-use hub_client::{Fence, OwnInstance};
+use hub_client::{Fence, OwnInstance, Standing};
 use identity::bootstrap::RegistrationRecord;
 use mesh::CollectTree as _;
-use mesh::model::{ClusterName, Connectivity, MeshId, MeshInfo, ServiceName};
+use mesh::model::{ClusterName, Connectivity, MeshId, MeshInfo};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use crate::compile::{Compiler, LeavingPods, Sources, WorkloadRegistration};
-use crate::exports::ExportedConfigs;
 use crate::exports::signed_exports::SignedExports;
+use crate::exports::{ExportedConfigs, GlobalPositions};
 use crate::facts::RemoteFacts;
 use crate::ip_families::IpFamilies;
 use crate::kubernetes::status::InForce;
+use crate::leadership::Leadership;
 use crate::listeners::PortAllocator;
 use crate::metrics::Metrics;
+use crate::operator_files::{Entries, read_entries};
 use crate::revisions::RevisionAllocator;
 use crate::source::Content;
 use crate::trust::authority::LiveAuthority;
 use crate::trust::peer_trust::PeerTrust;
 
-/// How often the registrations are read.
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The pause after a compilation. A single change is compiled at once, and those of a burst together.
 const DEBOUNCE: Duration = Duration::from_millis(20);
 /// How long revocations, roots and endpoints wait for a compilation. A shorter compilation is published as
@@ -66,17 +67,20 @@ pub(crate) struct Publisher {
     /// What the newest snapshot was compiled from, for the conditions of the objects.
     pub(crate) compiled: watch::Sender<Option<Arc<InForce>>>,
     /// For the weights in the exports.
-    pub(crate) exported_configs: watch::Sender<Arc<ExportedConfigs>>,
+    pub(crate) exported_configs: watch::Sender<ExportedConfigs>,
     /// The files that the newest snapshot was compiled from, with hashes.
     pub(crate) in_force: watch::Sender<Arc<BTreeMap<String, String>>>,
     pub(crate) revisions: RevisionAllocator,
     /// The compilation has it while interim snapshots are sent.
     pub(crate) listeners: Arc<Mutex<PortAllocator>>,
+    pub(crate) leadership: Leadership,
     pub(crate) metrics: Metrics,
     /// What the newest snapshot was compiled from, and the compiler that has it.
     pub(crate) last: Option<(CompiledInputs, Compiler)>,
     /// The published snapshot also has parts of inputs that are newer than those.
     pub(crate) is_interim: bool,
+    /// The authority has changed since the newest snapshot was compiled.
+    pub(crate) is_rotated: bool,
     pub(crate) leaving: LeavingPods,
 }
 
@@ -86,7 +90,7 @@ pub(crate) struct CompiledInputs {
     facts: Arc<RemoteFacts>,
     trust: Arc<PeerTrust>,
     registrations: BTreeMap<String, WorkloadRegistration>,
-    global_positions: BTreeMap<ServiceName, BTreeMap<String, u32>>,
+    global_positions: GlobalPositions,
     shares: BTreeMap<ClusterName, u32>,
     fence: Fence,
 }
@@ -107,22 +111,36 @@ impl CompiledInputs {
 
 impl Publisher {
     pub(crate) async fn run(mut self, shutdown: CancellationToken) {
-        let mut timer = tokio::time::interval(POLL_INTERVAL);
-        timer.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
-        let mut registrations = BTreeMap::new();
-        let mut rescan = true;
+        let directory = self.data_dir.join("bootstrap");
+        let mut registration_files = FileChanges::of([directory.clone()]);
+        let mut registrations = self.last.as_ref().map(|(last, _)| last.registrations.clone()).unwrap_or_default();
         let mut paused_until = tokio::time::Instant::now();
+        let mut tick = BUSY_TICK;
 
         loop {
-            pause_until(paused_until).await;
-            if rescan {
-                self.detect_families();
-                let directory = self.data_dir.join("bootstrap");
-                if let Ok(read) = tokio::task::spawn_blocking(move || read_registrations(&directory)).await {
-                    registrations = read;
+            tokio::select! {
+                () = shutdown.cancelled() => return,
+                () = next_tick(tick) => self.detect_families(),
+                () = until(self.leaving.next_due()) => {}
+                () = registration_files.next() => {
+                    let directory = directory.clone();
+                    let read = tokio::task::spawn_blocking(move || read_registrations(&directory)).await;
+                    if !read.as_ref().is_ok_and(|read| read.is_complete) {
+                        registration_files.retry();
+                    }
+                    registrations = read.map_or(registrations, |read| read.values);
                 }
+                changed = self.content.changed() => if changed.is_err() { return },
+                changed = self.facts.changed() => if changed.is_err() { return },
+                Ok(()) = self.own.changed() => {}
+                Ok(()) = self.trust.changed() => {}
+                Ok(()) = self.signed_exports.changed() => {}
+                Ok(()) = self.authority.changed() => self.is_rotated = true,
+                () = self.leadership.changed() => {}
             }
 
+            pause_until(paused_until).await;
+            let began_ms = now_ms();
             if let Some(inputs) = self.changed_inputs(&registrations) {
                 // It takes long in large clusters.
                 let compiled = tokio::task::spawn_blocking(move || {
@@ -134,16 +152,18 @@ impl Publisher {
                 paused_until = tokio::time::Instant::now() + DEBOUNCE;
             }
 
-            rescan = tokio::select! {
-                () = shutdown.cancelled() => return,
-                _ = timer.tick() => true,
-                changed = self.content.changed() => if changed.is_err() { return } else { false },
-                Ok(()) = self.own.changed() => false,
-                Ok(()) = self.trust.changed() => false,
-                Ok(()) = self.signed_exports.changed() => false,
-                changed = self.facts.changed() => if changed.is_err() { return } else { false },
-            };
+            tick = if self.changes_with_time(began_ms) { BUSY_TICK } else { IDLE_TICK };
         }
+    }
+
+    /// Whether the next compilation can have another result although no input changes.
+    fn changes_with_time(&self, now_ms: u64) -> bool {
+        // The fence of a replaced instance closes after a grace period.
+        let is_copy = matches!(self.own.borrow().standing, Standing::Waiting | Standing::Fenced);
+        is_copy
+            || self.is_interim
+            || self.listeners.lock().is_outdated()
+            || self.facts.borrow().hub_facts.has_changing_share(now_ms)
     }
 
     /// Detects the network's IP families again, because a machine may get its routes after the agent has started. Every
@@ -170,7 +190,7 @@ impl Publisher {
         let trust = Arc::clone(&self.trust.borrow_and_update());
         let shares = self.shares(&facts);
         let fence = self.fence();
-        let global_positions = self.signed_exports.borrow_and_update().global_positions();
+        let global_positions = self.signed_exports.borrow_and_update().exports().global_positions().clone();
 
         let same = self.last.as_ref().is_some_and(|(last, _)| {
             last.matches(&content, &facts, registrations)
@@ -179,8 +199,9 @@ impl Publisher {
                 && last.shares == shares
                 && last.fence == fence
         });
-        let is_rotated = self.authority.borrow().has_changed();
-        let is_due = self.leaving.is_due(Instant::now()) || self.listeners.lock().is_outdated();
+        let is_rotated = self.is_rotated || self.authority.borrow().has_changed();
+        let is_due =
+            self.leaving.next_due().is_some_and(|due| due <= Instant::now()) || self.listeners.lock().is_outdated();
 
         (!same || self.is_interim || is_rotated || is_due).then(|| CompiledInputs {
             content,
@@ -247,12 +268,13 @@ impl Publisher {
             facts,
             trust: Arc::clone(&self.trust.borrow()),
             registrations: compiling.registrations.clone(),
-            global_positions: self.signed_exports.borrow().global_positions(),
+            global_positions: self.signed_exports.borrow().exports().global_positions().clone(),
         })
     }
 
     fn compile(&mut self, from: CompiledInputs) {
         self.authority.mark_unchanged();
+        self.is_rotated = false;
         let (sources, content) = (self.sources(&from), &from.content);
         let mesh = sources.mesh.clone();
         let listeners = Arc::clone(&self.listeners);
@@ -271,8 +293,8 @@ impl Publisher {
         let configured = compiler.config().configured();
         self.report(&configured.findings);
         self.report_lost(&content.inventory.lost);
-        if !Arc::ptr_eq(compiler.exported_configs(), &self.exported_configs.borrow()) {
-            self.exported_configs.send_replace(Arc::clone(compiler.exported_configs()));
+        if *compiler.exported_configs() != *self.exported_configs.borrow() {
+            self.exported_configs.send_replace(compiler.exported_configs().clone());
         }
         // What an interim snapshot has revoked must not come back.
         self.send(if was_slow {
@@ -360,23 +382,17 @@ impl Publisher {
 }
 
 /// The registered workloads. A file that cannot be read is left out: its workload gets no SVID either.
-pub(crate) fn read_registrations(directory: &Path) -> BTreeMap<String, WorkloadRegistration> {
-    let entries = std::fs::read_dir(directory).into_iter().flatten().flatten();
-    let read = |entry: std::fs::DirEntry| {
-        let path = entry.path();
-        if path.extension().is_none_or(|extension| extension != "json") {
-            return None;
-        }
-        let registered: RegistrationRecord = identity::versioned::read(&path).ok()?;
+pub(crate) fn read_registrations(directory: &Path) -> Entries<String, WorkloadRegistration> {
+    let entry = |registered: RegistrationRecord| {
         let registration = WorkloadRegistration {
             namespace: registered.namespace,
             account: registered.service_account,
             labels: registered.labels,
             locality: registered.locality,
         };
-        Some((registered.workload, registration))
+        (registered.workload, registration)
     };
-    entries.filter_map(read).collect_tree()
+    read_entries(directory, |path| (path.extension()? == "json").then(|| identity::versioned::read(path).map(entry)))
 }
 
 #[cfg(test)]
@@ -402,7 +418,7 @@ mod tests {
         };
         let one = BTreeMap::from([("default/web-1".to_owned(), registration())]);
         let last = CompiledInputs {
-            global_positions: BTreeMap::new(),
+            global_positions: GlobalPositions::new(),
             shares: BTreeMap::new(),
             fence: Fence::default(),
             content: content.clone(),

@@ -86,7 +86,7 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
     if let Some(cluster) = &cluster {
         let Some(()) = config_tasks::follow_cluster(&wiring, cluster, senders.content).await else { return Ok(()) };
     } else if let Source::Directory(directory) = &config.source {
-        config_tasks::follow_directory(&wiring, directory, senders.files, senders.content);
+        config_tasks::follow_directory(&wiring, directory, senders.files, senders.content, &shutdown);
     }
     config_tasks::await_host_answers(wiring.receivers.local.clone()).await;
     let federation = trust_tasks::start_peer_trust(&wiring, senders.trust, &owned.credentials)?;

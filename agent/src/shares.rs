@@ -3,14 +3,14 @@
 //! A namespace may grow until it has nine tenths of what the others leave. Fixed parts would waste most of a limit in a
 //! cluster with one large team, and this way one namespace never uses it up. What a namespace has is never taken away.
 
-use std::collections::BTreeMap;
+use imbl::OrdMap;
 
 /// Something that is limited, and who uses how much of it.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct Shares {
     limit: u64,
     total: u64,
-    by_namespace: BTreeMap<String, u64>,
+    by_namespace: OrdMap<String, u64>,
 }
 
 impl Shares {
@@ -18,10 +18,22 @@ impl Shares {
         Self { limit, ..Self::default() }
     }
 
+    /// The same use under another limit.
+    pub(crate) fn limited_to(&self, limit: u64) -> Self {
+        Self { limit, ..self.clone() }
+    }
+
     pub(crate) fn add(&mut self, namespace: &str, amount: u64) {
         self.total = self.total.saturating_add(amount);
         let own = self.by_namespace.entry(namespace.to_owned()).or_default();
         *own = own.saturating_add(amount);
+    }
+
+    /// Reverses [`Self::add`].
+    pub(crate) fn remove(&mut self, namespace: &str, amount: u64) {
+        self.total = self.total.saturating_sub(amount);
+        let left = self.by_namespace.remove(namespace).unwrap_or(0).saturating_sub(amount);
+        self.by_namespace.extend((left > 0).then(|| (namespace.to_owned(), left)));
     }
 
     /// Counts what belongs to no namespace, given how much is used altogether.

@@ -1,33 +1,35 @@
 //! The directory source: manifests in files, read again whenever their content changes.
 //!
-//! Writers replace files by a rename; a file that is read half written does not parse, or parses to less, until the
-//! next poll.
+//! Writers replace files by a rename; a file that is read half written does not parse, or parses to less, until its
+//! writer has finished.
 
 mod directory;
 mod file;
 mod files;
+mod record;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::time::{Instant, SystemTime};
 
 use config::local::{HostAnswers, MeshAddresses, with_host_answers};
 use config::resolve::lost::Losses;
-use config::{LocalCluster, SharedInventory};
-use federation_crds::Manifest;
-use mesh::model::{ServiceName, TrustDomain};
+use config::{DeclaredSlices, LocalCluster, SharedInventory};
+use federation_crds::{Manifest, ManifestKey};
+use file_changes::FileChanges;
+use mesh::CollectTree as _;
+use mesh::model::{ServiceName, TrustDomain, changed_keys};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use crate::config::GatewayConfig;
-use crate::state::{self, StateError};
-pub use directory::scan;
+use crate::work::until;
+pub use directory::Scan;
+use directory::Scanner;
 pub use files::Files;
-
-/// How often the directory is read.
-pub const POLL_INTERVAL: Duration = Duration::from_millis(250);
+pub(crate) use record::{Record, restore};
 
 /// What a source holds, read and compiled together, so that both are published at once.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -38,14 +40,38 @@ pub struct Content {
     pub local: Arc<LocalCluster>,
     /// The files that contain them, each with the hash of its text.
     pub digests: BTreeMap<String, String>,
-    /// The substitutes for the rejected objects of those files.
-    pub substitutes: Vec<Manifest>,
+    /// What the inventory of a directory was built from.
+    pub declared: Declared,
     /// The east-west gateways.
     pub gateways: Vec<GatewayConfig>,
     /// Clusterset addresses that the cluster allocated itself. Other services have those of the hub.
     pub addresses: Arc<BTreeMap<ServiceName, Vec<IpAddr>>>,
     /// Whether the pods are up to date.
     pub pod_contact: PodContact,
+}
+
+/// The objects of a directory as they are written.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Declared {
+    files: Files,
+    /// The substitutes for the rejected objects of the files.
+    substitutes: BTreeMap<ManifestKey, Manifest>,
+    slices: DeclaredSlices,
+}
+
+impl Declared {
+    /// Continues with other files, and applies the objects that differ to the inventory.
+    fn followed_by(&self, files: &Files, inventory: &mut SharedInventory) -> Self {
+        let substitutes: BTreeMap<_, _> = files.substitutes().into_iter().map(|it| (it.key(), it)).collect_tree();
+        let changed = [files.changed_since(&self.files), changed_keys(&self.substitutes, &substitutes)];
+        let changed: BTreeSet<&ManifestKey> = changed.into_iter().flatten().collect_tree();
+
+        let mut slices = self.slices.clone();
+        slices.apply(inventory, changed.into_iter().map(|key| (key, files.get(key).or_else(|| substitutes.get(key)))));
+        inventory.lost = files.lost();
+        inventory.allows_all_external_hosts = files.allows_all_external_hosts;
+        Self { files: files.clone(), substitutes, slices }
+    }
 }
 
 /// Whether an agent sees the changes of pods.
@@ -104,24 +130,22 @@ impl Content {
 
     /// Reads the files.
     pub fn of(files: &Files, trust_domain: &TrustDomain) -> Self {
-        let inventory = Arc::new(files.inventory().into());
-        Self { digests: files.digests(), substitutes: files.substitutes(), ..Self::new(inventory, trust_domain) }
+        let mut inventory = SharedInventory::default();
+        let declared = Declared::default().followed_by(files, &mut inventory);
+        Self { digests: files.digests(), declared, ..Self::new(Arc::new(inventory), trust_domain) }
     }
 
-    /// Reads the files again; `None` if what is in effect there is what this was read from.
+    /// Reads the objects that have changed; `None` if what is in effect in the files is what this was read from.
     pub(crate) fn updated(&self, files: &Files, trust_domain: &TrustDomain) -> Option<Self> {
         let digests = files.digests();
-        let substitutes = files.substitutes();
-        if digests == self.digests && substitutes == self.substitutes && files.lost() == self.inventory.lost {
+        let mut inventory = SharedInventory::clone(&self.inventory);
+        let declared = self.declared.followed_by(files, &mut inventory);
+        if digests == self.digests && inventory == *self.inventory {
             return None;
         }
-        let inventory = Arc::new(self.inventory.followed_by(files.inventory()));
-        Some(Self {
-            digests,
-            substitutes,
-            gateways: self.gateways.clone(),
-            ..self.followed_by(inventory, trust_domain)
-        })
+
+        let compiled = self.followed_by(Arc::new(inventory), trust_domain);
+        Some(Self { digests, declared, gateways: self.gateways.clone(), ..compiled })
     }
 }
 
@@ -189,68 +213,68 @@ impl ContentSenders {
     }
 }
 
-/// The files as they were last in effect. Blocking.
-pub(crate) fn restore(state_path: &Path) -> Result<Files, StateError> {
-    match state::read(state_path) {
-        Err(StateError::Damaged { path, why }) => {
-            tracing::error!(
-                path = %path.display(),
-                why,
-                "the saved copy of the last good manifests is damaged; using only the manifest directory"
-            );
-            Ok(Files::with_damaged_record())
-        }
-        texts => Ok(Files::restore(texts?.unwrap_or_default())),
-    }
+/// Reads the directory on top of the files that were [restored](restore), and records the result. Blocking.
+pub(crate) fn read_at_start(directory: &Path, record_path: &Path, restored: Files) -> Files {
+    let mut follower = Follower::new(directory.to_owned(), record_path.to_owned(), restored);
+    follower.read();
+    follower.record.flush(&follower.files);
+    follower.files
 }
 
 /// Follows the directory until shutdown; publishes what changed and keeps the last good texts on disk.
 pub(crate) async fn follow(
     directory: PathBuf,
-    state_path: PathBuf,
+    record_path: PathBuf,
     files: watch::Sender<Arc<Files>>,
     shutdown: CancellationToken,
 ) {
-    let mut timer = tokio::time::interval(POLL_INTERVAL);
-    timer.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+    let mut changes = FileChanges::isolated(directory.clone());
+    let start = || Follower::new(directory.clone(), record_path.clone(), Files::clone(&files.borrow()));
+    let mut follower = start();
     loop {
         tokio::select! {
-            () = shutdown.cancelled() => return,
-            _ = timer.tick() => {}
+            () = shutdown.cancelled() => break,
+            () = changes.next() => {}
+            () = until(follower.record.due()) => {}
         }
-        let directory = directory.clone();
-        let current = Arc::clone(&files.borrow());
-        let state_path = state_path.clone();
-        let polled = tokio::task::spawn_blocking(move || poll(&directory, &state_path, &current)).await;
-        if let Ok(Some(changed)) = polled {
-            files.send_replace(Arc::new(changed));
+
+        // If this task ended after a panic, so would all publishing.
+        let read = tokio::task::spawn_blocking(move || (follower.read(), follower)).await;
+        let is_complete;
+        (is_complete, follower) = read.unwrap_or_else(|_| (false, start()));
+        if !is_complete {
+            changes.retry();
+        }
+
+        if follower.files != **files.borrow() {
+            files.send_replace(Arc::new(follower.files.clone()));
         }
     }
+
+    let _ended = tokio::task::spawn_blocking(move || follower.record.flush(&follower.files)).await;
 }
 
-/// One poll of the directory; `None` when nothing changed. Blocking.
-pub(crate) fn poll(directory: &Path, state_path: &Path, current: &Files) -> Option<Files> {
-    let scan = scan(directory);
-    if current.is_current(&scan) {
-        if !current.is_record_damaged && !state::failures::below(state_path).is_empty() {
-            // The first failure is in the log, and `state` reports later ones.
-            let _failed = state::write(state_path, &current.texts());
-        }
-        return None;
+/// The directory, its files and their record.
+struct Follower {
+    scanner: Scanner,
+    files: Files,
+    record: Record,
+}
+
+impl Follower {
+    fn new(directory: PathBuf, record_path: PathBuf, files: Files) -> Self {
+        Self { scanner: Scanner::new(directory), record: Record::new(record_path, &files), files }
     }
-    let mut files = current.clone();
-    if !files.handle_scan(scan) {
-        return None;
+
+    /// Returns whether everything could be read. Blocking.
+    fn read(&mut self) -> bool {
+        let scan = self.scanner.scan();
+        let is_complete = directory::is_complete(&scan);
+        self.files.handle_scan(scan);
+        self.record.update(&self.files, Instant::now());
+        is_complete
     }
-    // A damaged record stays, so that the next run knows as little as this one.
-    if !files.is_record_damaged
-        && (current.is_record_damaged || files.texts() != current.texts())
-        && let Err(error) = state::write(state_path, &files.texts())
-    {
-        tracing::warn!(error = &error as &dyn std::error::Error, "failed to save the last good manifests");
-    }
-    Some(files)
 }
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;

@@ -4,16 +4,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use config::LocalService;
-use mesh::CollectTree as _;
 
 use mesh::model::{Endpoint, ServiceName, changed_keys, changed_shared_keys};
 
 use super::sources::Sources;
+use crate::facts::pods;
 
 /// What has to be put into the snapshot again.
 #[derive(Debug, Default)]
 pub(super) struct Changes {
     pub(super) services: BTreeSet<ServiceName>,
+    /// The services among those whose exports in other clusters may have changed.
+    pub(super) imports: BTreeSet<ServiceName>,
     /// Changed workloads, as `<namespace>/<name>`, including deleted workloads.
     pub(super) workloads: BTreeSet<String>,
     /// The workloads that have another configuration.
@@ -32,11 +34,11 @@ impl Changes {
             changes.add_local(&nothing, after);
             changes.add_remote(&nothing, after);
         }
-        let addresses = [
-            changed_keys(&before.addresses, &after.addresses),
-            changed_keys(&before.content.addresses, &after.content.addresses),
-        ];
-        changes.services.extend(addresses.into_iter().flatten().cloned());
+        changes.services.extend(changed_shared_keys(&before.addresses, &after.addresses).into_iter().cloned());
+        if !Arc::ptr_eq(&before.content.addresses, &after.content.addresses) {
+            let allocated = changed_keys(&before.content.addresses, &after.content.addresses);
+            changes.services.extend(allocated.into_iter().cloned());
+        }
         changes
     }
 
@@ -56,7 +58,7 @@ impl Changes {
     }
 
     fn add_positions(&mut self, before: &Sources, after: &Sources) {
-        for name in changed_keys(&before.global_positions, &after.global_positions) {
+        for name in changed_shared_keys(&before.global_positions, &after.global_positions) {
             self.services.insert(name.clone());
             let endpoints = after.content.local.services.get(name).into_iter().flat_map(|it| &it.endpoints);
             self.workloads.extend(endpoints.map(|endpoint| format!("{}/{}", name.namespace(), endpoint.name)));
@@ -64,25 +66,11 @@ impl Changes {
     }
 
     fn add_remote(&mut self, before: &Sources, after: &Sources) {
-        let (old, new, own) = (&before.accepted.members, &after.accepted.members, &after.mesh.cluster);
-        for cluster in old.keys().chain(new.keys().filter(|it| !old.contains_key(*it))) {
-            let old = old.get(cluster);
-            let new = new.get(cluster);
-            if old.zip(new).is_some_and(|(old, new)| Arc::ptr_eq(old, new)) {
-                continue;
-            }
-            let [old, new]: [BTreeMap<_, _>; 2] = [old, new].map(|member| {
-                let offers = member
-                    .into_iter()
-                    .flat_map(|it| it.offered_to(own).map(|(name, export)| (name, (export, it.trust.trust_domain()))));
-                offers.collect_tree()
-            });
-            self.services.extend(changed_keys(&old, &new).into_iter().copied().cloned());
-        }
-        if before.pods != after.pods {
-            let exports = new.values().flat_map(|member| member.offered_to(own));
-            self.services.extend(exports.filter(|(_, export)| !export.pods.is_empty()).map(|(name, _)| name.clone()));
-        }
+        self.imports.extend(after.accepted.changed_exports(&before.accepted).into_iter().cloned());
+        self.services.extend(self.imports.iter().cloned());
+
+        let numbered = changed_shared_keys(&before.pods, &after.pods);
+        self.services.extend(numbered.into_iter().filter_map(|key| pods::service_of(key)));
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use config::Configured;
 use config::local::distribution::TrafficDistribution;
+use imbl::OrdMap;
 use mesh::CollectTree as _;
 use mesh::model::{ClusterExport, ClusterName, Group, Import, Protocol, ServiceName};
 
@@ -20,12 +21,16 @@ pub(super) struct ClusterImport {
     pub(super) identifies_clients: bool,
 }
 
-/// The services that other clusters offer to this one.
-pub(super) fn imported(sources: &Sources) -> BTreeMap<ServiceName, config::ImportedService> {
+/// Brings some `names` up to date among the services that other clusters offer to this one.
+pub(super) fn update_imported(
+    known: &mut OrdMap<ServiceName, config::ImportedService>,
+    sources: &Sources,
+    names: &BTreeSet<ServiceName>,
+) {
     let mut all: BTreeMap<ServiceName, config::ImportedService> = BTreeMap::new();
     let mut oldest: BTreeMap<&ServiceName, u64> = BTreeMap::new();
     for (cluster, member) in &sources.accepted.members {
-        for (name, export) in member.offered_to(&sources.mesh.cluster) {
+        for (name, export) in member.offers_among(&sources.mesh.cluster, names) {
             let imported = all.entry(name.clone()).or_default();
             if oldest.get(name).is_none_or(|created_at| export.created_at < *created_at) {
                 oldest.insert(name, export.created_at);
@@ -40,20 +45,35 @@ pub(super) fn imported(sources: &Sources) -> BTreeMap<ServiceName, config::Impor
             }));
         }
     }
-    all
+
+    for name in names {
+        match all.remove(name) {
+            Some(imported) if known.get(name) == Some(&imported) => {}
+            Some(imported) => drop(known.insert(name.clone(), imported)),
+            None => drop(known.remove(name)),
+        }
+    }
 }
 
-/// Ports of imported services that unmeshed clients may use at the gateways, by their ClusterTrafficPolicy.
-pub(super) fn unmeshed_ports(configured: &Configured, sources: &Sources) -> BTreeSet<ServicePortKey> {
+/// Brings some `names` up to date among the ports of imported services that unmeshed clients may use at the gateways, by
+/// their ClusterTrafficPolicy.
+pub(super) fn update_unmeshed_ports(
+    known: &mut BTreeSet<ServicePortKey>,
+    configured: &Configured,
+    sources: &Sources,
+    names: &BTreeSet<ServiceName>,
+) {
+    known.retain(|(name, _)| !names.contains(name));
+
     let rules = |name: &ServiceName| configured.services.get(name)?.clusters.as_ref();
-    let imported = sources.accepted.members.values().flat_map(|member| member.offered_to(&sources.mesh.cluster));
+    let imported = sources.accepted.members.values().flat_map(|it| it.offers_among(&sources.mesh.cluster, names));
     let allowed = imported.filter(|(name, _)| rules(name).is_some_and(|rules| rules.unmeshed_clients));
     let tcp = |port: &&api::trust::Port| port.protocol != Protocol::Udp.as_str();
     let keys = allowed.flat_map(|(name, export)| {
         let ports = export.ports.iter().filter(tcp).filter_map(|port| u16::try_from(port.number).ok());
         ports.map(|port| (name.clone(), port)).collect::<Vec<_>>()
     });
-    keys.collect_tree()
+    known.extend(keys);
 }
 
 /// Whether policy imports a service from a cluster (`ClusterTrafficPolicy.spec.importFrom`).
@@ -69,7 +89,7 @@ pub(super) fn imports_of<'a>(
 ) -> BTreeMap<&'a ServiceName, BTreeMap<ClusterName, ClusterImport>> {
     let mut imports: BTreeMap<_, _> = names.iter().map(|name| (name, BTreeMap::new())).collect_tree();
     for (cluster, member) in &inputs.sources.accepted.members {
-        for (name, export) in member.offered_to(&inputs.sources.mesh.cluster) {
+        for (name, export) in member.offers_among(&inputs.sources.mesh.cluster, names) {
             let Some(own) = imports.get_mut(name).filter(|_| is_imported(inputs, name, cluster)) else { continue };
             // Exports that cannot be converted were rejected on arrival.
             let Ok(constituent) = ClusterExport::try_from(export) else { continue };

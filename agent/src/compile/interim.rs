@@ -8,7 +8,7 @@ use config::{Configured, ImportedService, LocalCluster, LocalService};
 use discovery::server::Snapshot;
 use imbl::OrdMap;
 use mesh::CollectTree as _;
-use mesh::model::{ServiceName, changed_keys, changed_shared_keys};
+use mesh::model::{ServiceName, changed_shared_keys};
 
 use super::sources::{Inputs, Sources};
 use super::{Compiler, services, topology, trust};
@@ -63,12 +63,11 @@ impl Previous {
 
     /// The services whose servers were revoked, or whose exports in other clusters changed. It may name more.
     fn changed_by_facts(&self, newest: &Sources) -> BTreeSet<ServiceName> {
-        let (old, new) = (&self.sources.accepted.members, &newest.accepted.members);
-        if self.sources.revocations != newest.revocations || !old.keys().eq(new.keys()) {
+        let before = &self.sources.accepted;
+        if self.sources.revocations != newest.revocations || !before.members.keys().eq(newest.accepted.members.keys()) {
             return self.sources.content.local.services.keys().chain(self.imported.keys()).cloned().collect_tree();
         }
-        let members = old.values().zip(new.values()).filter(|(old, new)| !Arc::ptr_eq(old, new));
-        members.flat_map(|(old, new)| changed_keys(&old.exports, &new.exports)).cloned().collect_tree()
+        newest.accepted.changed_exports(before).into_iter().cloned().collect_tree()
     }
 }
 

@@ -44,9 +44,9 @@ struct Departure {
 }
 
 impl LeavingPods {
-    /// Whether [`Self::keep_ports`] has a port to close, even if nothing else has changed.
-    pub(crate) fn is_due(&self, now: Instant) -> bool {
-        self.pods.values().flat_map(|pod| pod.left.values()).any(|departure| departure.until <= now)
+    /// When [`Self::keep_ports`] has a port to close, even if nothing else changes.
+    pub(crate) fn next_due(&self) -> Option<Instant> {
+        self.pods.values().flat_map(|pod| pod.left.values()).map(|departure| departure.until).min()
     }
 
     /// Adds the kept ports to the next compiled snapshot.

@@ -32,9 +32,10 @@ pub(super) fn compile<'a>(
 pub(super) fn put(snapshot: &mut Snapshot, inputs: &Inputs<'_>, key: &ServiceName, service: Option<&Service>) {
     let name = key.to_string();
     match service.is_some_and(|it| it.export.is_some() || !it.imports.is_empty()) {
-        true => snapshot.shared_services.insert(name.clone()),
-        false => snapshot.shared_services.remove(&name),
-    };
+        true if snapshot.shared_services.contains(&name) => {}
+        true => drop(snapshot.shared_services.insert(name.clone())),
+        false => drop(snapshot.shared_services.remove(&name)),
+    }
     let host = service.and_then(|it| hosts::entry(inputs, it));
     let host = host.or_else(|| inputs.configured.entries.hosts.get(key).cloned());
     match host.map(|host| hosts::in_families(host, inputs.sources.families)) {

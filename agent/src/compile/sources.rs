@@ -6,10 +6,12 @@ use std::sync::Arc;
 
 use config::Configured;
 use hub_client::Fence;
+use imbl::OrdMap;
 use mesh::model::{
     ClusterName, Connectivity, MeshInfo, Namespace, PodNumber, PodRange, Revocations, Scope, ServiceName,
 };
 
+use crate::exports::GlobalPositions;
 use crate::imports::AcceptedFacts;
 use crate::ip_families::IpFamilies;
 use crate::listeners::ServicePortKey;
@@ -30,14 +32,14 @@ pub struct Sources {
     /// The accepted facts of other clusters.
     pub accepted: AcceptedFacts,
     /// Clusterset addresses that the hub allocated.
-    pub addresses: BTreeMap<ServiceName, Vec<IpAddr>>,
+    pub addresses: OrdMap<ServiceName, Vec<IpAddr>>,
     /// Numbers of pods of other clusters, from which their addresses are made.
-    pub pods: BTreeMap<String, PodNumber>,
+    pub pods: OrdMap<String, PodNumber>,
     /// The ranges of global pod addresses, by cluster.
     pub pod_ranges: BTreeMap<ClusterName, PodRange>,
     /// The positions of this cluster's pods in its range of global addresses, as signed in its exports, by service and
     /// hostname.
-    pub global_positions: BTreeMap<ServiceName, BTreeMap<String, u32>>,
+    pub global_positions: GlobalPositions,
     /// The IP families in which DNS answers.
     pub families: IpFamilies,
     /// Clusters whose lease ran out, with the time (Unix milliseconds).
@@ -68,7 +70,7 @@ impl Sources {
             addresses,
             pods,
             pod_ranges: BTreeMap::new(),
-            global_positions: BTreeMap::new(),
+            global_positions: GlobalPositions::new(),
             families: IpFamilies::Both,
             stale,
             shares,

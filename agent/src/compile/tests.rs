@@ -54,8 +54,8 @@ struct ClusterFixture {
     mesh: MeshInfo,
     local: LocalCluster,
     accepted: AcceptedFacts,
-    addresses: BTreeMap<ServiceName, Vec<IpAddr>>,
-    pods: BTreeMap<String, mesh::model::PodNumber>,
+    addresses: OrdMap<ServiceName, Vec<IpAddr>>,
+    pods: OrdMap<String, mesh::model::PodNumber>,
     stale: BTreeMap<ClusterName, u64>,
     shares: BTreeMap<ClusterName, u32>,
     registrations: BTreeMap<String, WorkloadRegistration>,
@@ -86,8 +86,8 @@ impl ClusterFixture {
                 holder_epoch: mesh::model::HolderEpoch::Untracked,
             },
             accepted: AcceptedFacts::default(),
-            addresses: BTreeMap::new(),
-            pods: BTreeMap::new(),
+            addresses: OrdMap::new(),
+            pods: OrdMap::new(),
             stale: BTreeMap::new(),
             shares: BTreeMap::new(),
             registrations: BTreeMap::new(),
@@ -142,7 +142,7 @@ impl ClusterFixture {
             addresses: self.addresses.clone(),
             pods: self.pods.clone(),
             pod_ranges: BTreeMap::new(),
-            global_positions: BTreeMap::new(),
+            global_positions: OrdMap::new(),
             families: Default::default(),
             stale: self.stale.clone(),
             shares: self.shares.clone(),
@@ -200,7 +200,7 @@ fn local_and_imported_services_become_one() {
     assert_eq!(web.export, Some(ExportPolicy::Everyone));
     let reviews = service(&snapshot, "default/reviews").unwrap();
     assert_eq!((reviews.endpoints.len(), reviews.export), (0, None));
-    assert_eq!(snapshot.shared_services, BTreeSet::from(["default/web".to_owned(), "default/reviews".to_owned()]));
+    assert_eq!(Vec::from_iter(&snapshot.shared_services), ["default/reviews", "default/web"]);
 }
 
 #[test]

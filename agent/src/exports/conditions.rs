@@ -52,8 +52,7 @@ pub(crate) fn conditions(
     local: &LocalCluster,
     has_pod_range: bool,
 ) -> Vec<ConditionState> {
-    let others = accepted.members.values().flat_map(|member| member.offered_to(signed.cluster()));
-    let exports = others.filter(|(other, _)| *other == name).map(|(_, export)| export).chain([export]);
+    let exports = accepted.members.values().filter_map(|member| member.offer(signed.cluster(), name)).chain([export]);
     let exports: Vec<ClusterExport> = exports.filter_map(|export| ClusterExport::try_from(export).ok()).collect();
     let conflict = match merge_exports(&exports).filter(|merged| !merged.conflicts.is_empty()) {
         Some(merged) => ConditionState::new("Conflict", true, &merged.reason(), &merged.message()),

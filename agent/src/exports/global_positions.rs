@@ -8,6 +8,8 @@ use api::trust::{Export, Pod};
 use mesh::CollectTree as _;
 use mesh::model::{EXPORTED_PODS_MAX, Namespace, PodRange, ServiceName};
 
+use super::GlobalPositions;
+
 /// The value that is recorded for a hostname that could not be given a position.
 pub(super) const NO_POSITION: u32 = 0;
 /// Maximum number of positions for one namespace, so that it can take only about half of a range.
@@ -21,10 +23,10 @@ pub(super) struct Positions {
 }
 
 impl Positions {
-    pub(super) fn of(signed: &BTreeMap<ServiceName, Export>) -> Self {
+    pub(super) fn of(signed: &GlobalPositions) -> Self {
         let mut positions = Self::default();
-        for (name, export) in signed {
-            export.global_positions.values().for_each(|position| positions.take(name, *position));
+        for (name, of_export) in signed {
+            of_export.values().for_each(|position| positions.take(name, *position));
         }
         positions
     }
@@ -75,41 +77,44 @@ impl Positions {
 mod tests {
     use super::*;
 
-    type Signed = BTreeMap<ServiceName, Export>;
-
     /// Signs the export of a service with the pods of these ordinals, and returns its positions.
-    fn publish(signed: &mut Signed, service: &str, ordinals: impl IntoIterator<Item = usize>) -> BTreeMap<String, u32> {
+    fn publish(
+        signed: &mut GlobalPositions,
+        service: &str,
+        ordinals: impl IntoIterator<Item = usize>,
+    ) -> BTreeMap<String, u32> {
         let name: ServiceName = service.parse().unwrap();
         let pod = |ordinal| Pod { name: format!("db-{ordinal}"), hostname: format!("db-{ordinal}"), group: 0 };
         let pods = Vec::from_iter(ordinals.into_iter().map(pod));
 
-        let global_positions = Positions::of(signed).assign(&name, &pods, signed.get(&name));
-        signed.insert(name, Export { global_positions: global_positions.clone(), ..Export::default() });
+        let previous = signed.get(&name).map(|it| Export { global_positions: it.clone(), ..Export::default() });
+        let global_positions = Positions::of(signed).assign(&name, &pods, previous.as_ref());
+        signed.insert(name, global_positions.clone());
         global_positions
     }
 
     #[test]
     fn a_hostname_keeps_its_position_while_its_pod_is_gone_and_others_fill_the_range() {
-        let mut signed = Signed::new();
+        let mut signed = GlobalPositions::new();
         let first = publish(&mut signed, "shop/db", 0..3);
         assert_eq!(publish(&mut signed, "shop/db", []), first);
 
         for service in 0..9 {
             publish(&mut signed, &format!("team-{service}/db"), 0..256);
         }
-        let all = signed.values().flat_map(|it| it.global_positions.values()).filter(|it| **it != NO_POSITION);
-        assert_eq!((all.clone().count(), BTreeSet::from_iter(all).len()), (2032, 2032));
+        let all = Vec::from_iter(signed.values().flat_map(|it| it.values()).filter(|it| **it != NO_POSITION));
+        assert_eq!((all.len(), BTreeSet::from_iter(all).len()), (2032, 2032));
 
         let grown = publish(&mut signed, "shop/db", 0..4);
         assert_eq!(grown, first.into_iter().chain([("db-3".to_owned(), NO_POSITION)]).collect());
 
-        signed.remove(&"team-0/db".parse().unwrap());
+        signed.remove(&"team-0/db".parse::<ServiceName>().unwrap());
         assert_ne!(publish(&mut signed, "shop/db", 0..4)["db-3"], NO_POSITION);
     }
 
     #[test]
     fn one_namespace_cannot_take_the_whole_range() {
-        let mut signed = Signed::new();
+        let mut signed = GlobalPositions::new();
         for round in 0..40 {
             let churned = publish(&mut signed, &format!("noisy/db-{}", round % 10), round * 200..round * 200 + 200);
             assert!(churned.len() <= EXPORTED_PODS_MAX);

@@ -56,9 +56,13 @@ impl Subject {
         Self { kind: key.kind(), name: key.name }
     }
 
+    pub(super) fn is_export(&self) -> bool {
+        self.kind == Kind::Export
+    }
+
     /// The service, if it is an export.
     pub(super) fn service(&self) -> Option<ServiceName> {
-        self.name.parse().ok().filter(|_| self.kind == Kind::Export)
+        self.name.parse().ok().filter(|_| self.is_export())
     }
 }
 

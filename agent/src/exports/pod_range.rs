@@ -30,7 +30,7 @@ impl RangeClaim {
         mirror: &HubMirror,
     ) -> Result<bool, HubError> {
         let lacks_range = || mirror.member(signed.cluster()).is_some_and(|member| member.pod_range.is_none());
-        if signed.global_positions().is_empty() || !lacks_range() {
+        if signed.exports().global_positions().is_empty() || !lacks_range() {
             return Ok(true);
         }
         if self.refused_at.is_some_and(|at| at.elapsed() < RETRY_INTERVAL) {

@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::hub::{ClusterQuota, Kind, Operation, operation};
+use api::hub::{ClusterQuota, Key, Kind, Operation, operation};
 use api::trust::Export;
 use mesh::CollectTree as _;
 use mesh::model::{ClusterName, ServiceName};
 use prost::Message as _;
 
+use super::export_set::ExportSet;
 use super::{ExportChange, name_of};
 use crate::facts::HubMirror;
 use crate::shares::Shares;
@@ -25,30 +26,66 @@ pub(super) fn adds_export(operation: &Operation, cluster: &ClusterName, mirror: 
     written(operation).is_some_and(|(name, _)| mirror.get(Kind::Export, cluster, &name.to_string()).is_none())
 }
 
+/// What the namespaces of a cluster have in the hub.
+#[derive(Default)]
+pub(super) struct HubUsage {
+    mirror: HubMirror,
+    exports: Shares,
+    bytes: Shares,
+}
+
+impl HubUsage {
+    /// Continues with another version of the mirror.
+    pub(super) fn follow(&mut self, cluster: &ClusterName, mirror: &HubMirror) {
+        let before = std::mem::replace(&mut self.mirror, mirror.clone());
+        let is_own_export = |key: &&Key| key.kind() == Kind::Export && key.cluster == cluster.as_str();
+        for key in mirror.changed_since(&before).filter(is_own_export) {
+            let namespace = namespace_of(&key.name);
+            if let Some(old) = before.get(Kind::Export, cluster, &key.name) {
+                self.exports.remove(namespace, 1);
+                self.bytes.remove(namespace, old.value.len() as u64);
+            }
+            if let Some(new) = mirror.get(Kind::Export, cluster, &key.name) {
+                self.exports.add(namespace, 1);
+                self.bytes.add(namespace, new.value.len() as u64);
+            }
+        }
+    }
+}
+
+/// The addresses of each namespace. The hub does not say whom it counts an address against, so one that no other cluster
+/// uses is taken for ours.
+fn own_addresses(cluster: &ClusterName, mirror: &HubMirror) -> Shares {
+    let of_others = mirror.of_kind(Kind::Export).filter(|(key, _)| key.cluster != cluster.as_str());
+    let of_others: BTreeSet<&str> = of_others.map(|(key, _)| key.name.as_str()).collect_tree();
+
+    let mut addresses = Shares::default();
+    for (key, _) in mirror.of_kind(Kind::Address).filter(|(key, _)| !of_others.contains(key.name.as_str())) {
+        addresses.add(namespace_of(&key.name), 1);
+    }
+    addresses
+}
+
 /// Removes the writes that would take a namespace beyond its share of exports, bytes or addresses.
 pub(super) fn hold_back_writes(
     operations: &mut Vec<Operation>,
     cluster: &ClusterName,
-    mirror: &HubMirror,
+    usage: &HubUsage,
     quota: &ClusterQuota,
 ) -> Reasons {
     let mut reasons = Reasons::new();
     let (Some(limit), Some(used), false) = (quota.limit, quota.used, operations.is_empty()) else { return reasons };
-    let [mut exports, mut bytes, mut addresses] = [limit.exports, limit.bytes, limit.addresses].map(Shares::new);
-    let mut of_others = BTreeSet::new();
-    for (key, resource) in mirror.of_kind(Kind::Export) {
-        if key.cluster == cluster.as_str() {
-            exports.add(namespace_of(&key.name), 1);
-            bytes.add(namespace_of(&key.name), resource.value.len() as u64);
-        } else {
-            of_others.insert(key.name.as_str());
-        }
-    }
-    // The hub does not say whom it counts an address against. One that no other cluster uses is taken for ours.
-    let allocated: BTreeSet<&str> = mirror.of_kind(Kind::Address).map(|(key, _)| key.name.as_str()).collect_tree();
-    allocated.difference(&of_others).for_each(|name| addresses.add(namespace_of(name), 1));
+    let mirror = &usage.mirror;
+
+    let needs_address =
+        operations.iter().filter_map(written).any(|(name, _)| mirror.address(&name.to_string()).is_none());
+    let addresses = if needs_address { own_addresses(cluster, mirror) } else { Shares::default() };
+    let mut addresses = addresses.limited_to(limit.addresses);
+    let mut exports = usage.exports.limited_to(limit.exports);
+    let mut bytes = usage.bytes.limited_to(limit.bytes);
     bytes.raise_total(used.bytes);
     addresses.raise_total(used.addresses);
+
     operations.retain(|operation| {
         let Some((name, size)) = written(operation) else { return true };
         let (key, namespace) = (name.to_string(), name.namespace().as_str());
@@ -56,7 +93,7 @@ pub(super) fn hold_back_writes(
         let needs = [
             (&mut exports, u64::from(before.is_none()), "exports"),
             (&mut bytes, size.saturating_sub(before.unwrap_or(0)) as u64, "bytes"),
-            (&mut addresses, u64::from(!allocated.contains(key.as_str())), "addresses"),
+            (&mut addresses, u64::from(mirror.address(&key).is_none()), "addresses"),
         ];
         match needs.iter().find_map(|(shares, more, what)| Some((shares.exceeded(namespace, *more)?, *what))) {
             Some((share, what)) => {
@@ -76,18 +113,16 @@ pub(super) fn hold_back_writes(
 /// file, and none is published before it is written.
 pub(super) fn hold_back_signing(
     changes: &mut Vec<ExportChange>,
-    signed: &BTreeMap<ServiceName, Export>,
+    signed: &ExportSet,
     quota: Option<&ClusterQuota>,
 ) -> Reasons {
     let raised = quota.and_then(|quota| quota.limit).map_or(0, |limit| limit.bytes.saturating_add(limit.bytes / 4));
-    let mut bytes = Shares::new(STORED_BYTES.max(raised));
-    let size = |export: &Export| (Export::encoded_len(export) + STORED_OVERHEAD) as u64;
-    signed.values().for_each(|export| bytes.add(&export.namespace, size(export)));
+    let mut bytes = signed.stored_bytes().limited_to(STORED_BYTES.max(raised));
     let mut reasons = Reasons::new();
     changes.retain(|change| {
         let ExportChange::Publish { export, .. } = change else { return true };
         let Some(name) = name_of(export) else { return true };
-        let more = size(export).saturating_sub(signed.get(&name).map_or(0, size));
+        let more = stored_size(export).saturating_sub(signed.get(&name).map_or(0, stored_size));
         let exceeded = bytes.exceeded(&export.namespace, more);
         match exceeded {
             Some(share) => drop(reasons.insert(name, reason(&export.namespace, share, "stored bytes"))),
@@ -96,6 +131,11 @@ pub(super) fn hold_back_signing(
         exceeded.is_none()
     });
     reasons
+}
+
+/// The bytes that an export takes in the agent's state.
+pub(super) fn stored_size(export: &Export) -> u64 {
+    (export.encoded_len() + STORED_OVERHEAD) as u64
 }
 
 fn reason(namespace: &str, share: u64, what: &str) -> String {
@@ -138,7 +178,10 @@ mod tests {
             names.map(|name| Operation { operation: Some(operation::Operation::Put(put(name))) }).collect();
         let limit = Some(QuotaAmounts { exports: 100, bytes: 100_000, addresses: 1_000 });
         let quota = ClusterQuota { limit, used: Some(QuotaAmounts::default()), ..ClusterQuota::default() };
-        let reasons = hold_back_writes(&mut operations, &"east".parse().unwrap(), &mirror, &quota);
+        let east = "east".parse().unwrap();
+        let mut usage = HubUsage::default();
+        usage.follow(&east, &mirror);
+        let reasons = hold_back_writes(&mut operations, &east, &usage, &quota);
         assert_eq!(reasons.len() + operations.len(), count + 1);
         let names: Vec<_> = operations.iter().filter_map(written).collect();
         ["greedy", "shop"].map(|it| names.iter().filter(|(name, _)| name.namespace().as_str() == it).count())
@@ -161,7 +204,7 @@ mod tests {
             ExportChange::Publish { export, only_counts: false }
         };
         let mut changes = (0..3000).map(|index| export("greedy", index)).chain([export("shop", 0)]).collect();
-        let reasons = hold_back_signing(&mut changes, &BTreeMap::new(), None);
+        let reasons = hold_back_signing(&mut changes, &ExportSet::default(), None);
         assert!(changes.len() * 16_000 < 20 << 20 && changes.last() == Some(&export("shop", 0)));
         assert_eq!(reasons.len() + changes.len(), 3001);
     }

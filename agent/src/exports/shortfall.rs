@@ -45,7 +45,7 @@ fn of_exports(own: &SignedExports, hub: &HubMirror) -> Option<String> {
 
     let is_ready = |export: &Export| export.groups.iter().any(|group| group.healthy > 0);
     let offered = own.exports();
-    let published = hub.of_kind(Kind::Export).filter(|(key, _)| key.cluster == own.cluster().as_str());
+    let published = hub.exports_of(own.cluster());
     let served = published.filter_map(|(_, resource)| name_of(&decode(resource).filter(is_ready)?));
     let missing: Vec<_> =
         served.filter(|name| !offered.get(name).is_some_and(is_ready)).map(|it| it.to_string()).collect();

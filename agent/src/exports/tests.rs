@@ -1,13 +1,15 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use mesh::model::{MeshInfo, Namespace, Protocol, ServicePort, SpiffeId, TrustDomain};
+use mesh::model::{ClusterName, MeshInfo, Namespace, Protocol, ServicePort, SpiffeId, TrustDomain};
 use proptest::prelude::*;
 
 use super::*;
 use crate::compile::{Compiler, Sources};
 use crate::source::{Content, Files};
+use config::LocalCluster;
 use config::local::LocalExport;
+use export_set::SignedFact;
 
 fn endpoint(pod: usize, account: &str, version: &str, ready: bool) -> Endpoint {
     let namespace = Namespace::new("default").unwrap();
@@ -68,23 +70,34 @@ fn local(endpoints: Vec<Endpoint>, exported: bool) -> LocalCluster {
 }
 
 fn unconfigured() -> ExportedConfigs {
-    [("default/web".parse().unwrap(), ServiceConfig::default())].into()
+    OrdMap::unit("default/web".parse().unwrap(), Arc::default())
 }
 
 fn by_default() -> BTreeSet<String> {
     ["app", "version"].map(str::to_owned).into()
 }
 
-fn plan(local: &LocalCluster, signed: &BTreeMap<ServiceName, Export>) -> Vec<ExportChange> {
-    plan_exports(&ClusterName::new("east").unwrap(), &by_default(), local, &unconfigured(), signed, 1000)
+fn requested(labels: BTreeSet<String>, local: &LocalCluster, configs: &ExportedConfigs) -> RequestedExports {
+    let mut requested = RequestedExports::new(ClusterName::new("east").unwrap(), labels);
+    requested.update(local, configs);
+    requested
+}
+
+fn plan_at(requested: &RequestedExports, signed: &ExportSet, now: u64) -> Vec<ExportChange> {
+    plan_exports(requested, signed, &Outdated::All, now)
+}
+
+fn plan(local: &LocalCluster, signed: &ExportSet) -> Vec<ExportChange> {
+    plan_at(&requested(by_default(), local, &unconfigured()), signed, 1000)
 }
 
 /// The exports after the changes.
-fn apply_changes(steps: Vec<ExportChange>, mut signed: BTreeMap<ServiceName, Export>) -> BTreeMap<ServiceName, Export> {
+fn apply_changes(steps: Vec<ExportChange>, mut signed: ExportSet) -> ExportSet {
     for step in steps {
         match step {
             ExportChange::Publish { export, .. } => {
-                drop(signed.insert(name_of(&export).unwrap(), Export { serial: 7, ..export }))
+                let value = Export { serial: 7, ..export };
+                signed.insert(name_of(&value).unwrap(), SignedFact { signed: Default::default(), value });
             }
             ExportChange::Withdraw(name) => drop(signed.remove(&name)),
         }
@@ -103,7 +116,7 @@ fn published(steps: &[ExportChange]) -> (&Export, bool) {
 fn endpoints_become_groups_without_their_names() {
     let endpoints =
         vec![endpoint(1, "web", "v1", true), endpoint(2, "web", "v1", true), endpoint(3, "web", "v2", false)];
-    let steps = plan(&local(endpoints, true), &BTreeMap::new());
+    let steps = plan(&local(endpoints, true), &ExportSet::default());
     let (export, only_counts) = published(&steps);
     assert!(!only_counts);
     let groups: Vec<_> = export.groups.iter().map(|group| (group.labels["version"].as_str(), group.healthy)).collect();
@@ -114,8 +127,8 @@ fn endpoints_become_groups_without_their_names() {
 
 #[test]
 fn an_unexported_service_is_not_planned_and_a_withdrawn_one_is_removed() {
-    assert!(plan(&local(vec![endpoint(1, "web", "v1", true)], false), &BTreeMap::new()).is_empty());
-    let signed = apply_changes(plan(&local(Vec::new(), true), &BTreeMap::new()), BTreeMap::new());
+    assert!(plan(&local(vec![endpoint(1, "web", "v1", true)], false), &ExportSet::default()).is_empty());
+    let signed = apply_changes(plan(&local(Vec::new(), true), &ExportSet::default()), ExportSet::default());
     assert_eq!(plan(&local(Vec::new(), false), &signed), [ExportChange::Withdraw("default/web".parse().unwrap())]);
     assert_eq!(plan(&LocalCluster::default(), &signed).len(), 1);
 }
@@ -126,7 +139,7 @@ fn counts_may_wait_but_not_to_or_from_zero() {
         let endpoints = (0..3).map(|pod| endpoint(pod, "web", "v1", pod < ready)).collect();
         local(endpoints, true)
     };
-    let signed = |ready| apply_changes(plan(&with(ready), &BTreeMap::new()), BTreeMap::new());
+    let signed = |ready| apply_changes(plan(&with(ready), &ExportSet::default()), ExportSet::default());
     assert!(published(&plan(&with(2), &signed(3))).1);
     assert!(!published(&plan(&with(0), &signed(3))).1);
     assert!(!published(&plan(&with(1), &signed(0))).1);
@@ -134,15 +147,8 @@ fn counts_may_wait_but_not_to_or_from_zero() {
 
 #[test]
 fn the_date_of_an_export_stays() {
-    let signed = apply_changes(plan(&local(Vec::new(), true), &BTreeMap::new()), BTreeMap::new());
-    let later = plan_exports(
-        &ClusterName::new("east").unwrap(),
-        &by_default(),
-        &local(Vec::new(), true),
-        &unconfigured(),
-        &signed,
-        9999,
-    );
+    let signed = apply_changes(plan(&local(Vec::new(), true), &ExportSet::default()), ExportSet::default());
+    let later = plan_at(&requested(by_default(), &local(Vec::new(), true), &unconfigured()), &signed, 9999);
     assert!(later.is_empty());
 }
 
@@ -155,9 +161,9 @@ proptest! {
             .map(|(pod, (account, version, ready))| endpoint(pod, &format!("a{account}"), &format!("v{version}"), *ready))
             .collect();
         let wanted = local(endpoints, true);
-        let signed = apply_changes(plan(&wanted, &BTreeMap::new()), BTreeMap::new());
+        let signed = apply_changes(plan(&wanted, &ExportSet::default()), ExportSet::default());
         prop_assert!(plan(&wanted, &signed).is_empty());
-        let export = signed.values().next().unwrap();
+        let export = signed.iter().next().unwrap().1;
         prop_assert!(export.groups.len() <= MAX_GROUPS);
         let accounts: BTreeSet<_> = pods.iter().map(|pod| pod.0).collect();
         if accounts.len() <= MAX_GROUPS {
@@ -174,7 +180,7 @@ fn a_headless_export_names_its_ready_pods_and_others_name_none() {
         let endpoints = (1..).zip(pods).map(|(pod, (version, ready))| endpoint(pod, "web", version, ready)).collect();
         let mut local = local(endpoints, true);
         only_service(&mut local).headless = headless;
-        plan(&local, &BTreeMap::new())
+        plan(&local, &ExportSet::default())
     };
     let (plain, headless) = (with(false), with(true));
     assert!(published(&plain).0.pods.is_empty());
@@ -202,9 +208,7 @@ fn the_labels_that_form_groups_are_the_clusters_choice() {
     let local = local(vec![endpoint(1, "web", "v1", true), endpoint(2, "web", "v2", true)], true);
     let groups = |labels: &[&str]| {
         let labels = labels.iter().map(|label| (*label).to_owned()).collect();
-        match plan_exports(&ClusterName::new("east").unwrap(), &labels, &local, &unconfigured(), &BTreeMap::new(), 1000)
-            .as_slice()
-        {
+        match plan_at(&requested(labels, &local, &unconfigured()), &ExportSet::default(), 1000).as_slice() {
             [ExportChange::Publish { export, .. }] => export.groups.clone(),
             other => panic!("{other:?}"),
         }
@@ -225,8 +229,7 @@ fn addresses_of_unmeshed_pods_leave_the_cluster_only_on_a_network_and_with_permi
         local.network = network.map(str::to_owned);
         let service = only_service(&mut local);
         (service.headless, service.export.as_mut().unwrap().unmeshed) = (true, unmeshed);
-        let steps =
-            plan_exports(&"east".parse().unwrap(), &BTreeSet::new(), &local, &unconfigured(), &BTreeMap::new(), 0);
+        let steps = plan(&local, &ExportSet::default());
         let [ExportChange::Publish { export, .. }] = &steps[..] else { panic!("{steps:?}") };
         assert_eq!((export.unmeshed_pods.len(), export.pods.len()), (expected, 1), "{network:?}");
     }
@@ -263,13 +266,13 @@ fn merged_groups_keep_splits_apart_and_list_a_bounded_number_of_pods() {
 #[test]
 fn an_export_neither_appears_nor_disappears_before_its_routes_are_compiled() {
     let local = local(Vec::new(), true);
-    for signed in [BTreeMap::new(), apply_changes(plan(&local, &BTreeMap::new()), BTreeMap::new())] {
-        assert_eq!(plan_exports(&"east".parse().unwrap(), &by_default(), &local, &BTreeMap::new(), &signed, 0), []);
+    for signed in [ExportSet::default(), apply_changes(plan(&local, &ExportSet::default()), ExportSet::default())] {
+        assert_eq!(plan_at(&requested(by_default(), &local, &OrdMap::new()), &signed, 0), []);
     }
 }
 
 /// The exported Service `web` sends a part of its requests to `canary`. Nothing refers to `other`.
-fn cluster_with(change: impl FnOnce(String) -> String) -> (Arc<Content>, Arc<ExportedConfigs>) {
+fn cluster_with(change: impl FnOnce(String) -> String) -> (Arc<Content>, ExportedConfigs) {
     let service = |name: &str, selector: &str, address: &str| {
         format!(
             "---
@@ -297,7 +300,7 @@ spec: {hosts: [web], http: [{route: [{destination: {host: web}, weight: 90}, {de
         + &service("canary", "{app: web, track: canary}", "10.0.0.2")
         + &service("other", "{app: other}", "10.0.0.3");
     let mut files = Files::default();
-    files.handle_scan(Ok([("all.yaml".to_owned(), change(text).into_bytes())].into()));
+    files.handle_scan(crate::source::tests::scan_of(&[("all.yaml", &change(text))]));
     let mesh = MeshInfo {
         mesh_id: "demo".parse().unwrap(),
         cluster: "east".parse().unwrap(),
@@ -310,25 +313,31 @@ spec: {hosts: [web], http: [{route: [{destination: {host: web}, weight: 90}, {de
     };
     let content = Arc::new(Content::of(&files, &mesh.trust_domain));
     let compiler = Compiler::new(Sources::new(mesh, Arc::clone(&content)), &mut |_| BTreeMap::new());
-    (content, Arc::clone(compiler.exported_configs()))
+    (content, compiler.exported_configs().clone())
 }
 
 #[test]
-fn only_a_change_that_can_alter_an_export_needs_a_round() {
-    let east = ClusterName::new("east").unwrap();
-    for (old, new, needs_round) in [
-        ("10.0.0.3", "10.0.0.9", false),
-        ("10.0.0.1", "10.0.0.9", false),
-        ("[10.0.0.1]}", "[10.0.0.1], conditions: {ready: false}}", true),
-        ("track: canary", "track: beta", true),
-        ("ServiceExport, metadata: {name: web}", "ServiceExport, metadata: {name: other}", true),
+fn an_export_is_built_again_when_a_service_changes_that_it_has_read() {
+    for (old, new, expected) in [
+        ("10.0.0.3", "10.0.0.9", &[][..]),
+        ("10.0.0.1", "10.0.0.9", &[]),
+        ("[10.0.0.1]}", "[10.0.0.1], conditions: {ready: false}}", &["default/web"]),
+        ("track: canary", "track: beta", &["default/web"]),
+        (
+            "ServiceExport, metadata: {name: web}",
+            "ServiceExport, metadata: {name: other}",
+            &["default/other", "default/web"],
+        ),
     ] {
         let (content, configs) = cluster_with(|text| text);
-        let exports = |it: &Content| plan_exports(&east, &by_default(), &it.local, &configs, &BTreeMap::new(), 0);
-        let (next, _) = cluster_with(|text| text.replace(old, new));
+        let (next, next_configs) = cluster_with(|text| text.replace(old, new));
         assert_ne!(content.local, next.local, "{new}");
-        assert_eq!(exports(&content) != exports(&next), needs_round, "{new}");
-        let mut planned = planned::Planned::new(&east, content, Arc::clone(&configs));
-        assert_eq!(!planned.follow(&east, &by_default(), &next), needs_round, "{new}");
+
+        let mut followed = requested(by_default(), &content.local, &configs);
+        let changed = followed.update(&next.local, &next_configs);
+        assert_eq!(Vec::from_iter(changed.iter().map(ToString::to_string)), expected, "{new}");
+
+        let fresh = requested(by_default(), &next.local, &next_configs);
+        assert_eq!(followed.among(&Outdated::All), fresh.among(&Outdated::All), "{new}");
     }
 }

@@ -4,10 +4,11 @@
 //! range that no network uses and belong to no other service. So the hub cannot redirect a name, or the address of another
 //! service, to a destination of its choice.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-use api::hub::{Address, Kind};
+use api::hub::Address;
+use imbl::OrdMap;
 use mesh::CollectTree as _;
 use mesh::model::ServiceName;
 use prost::Message;
@@ -22,51 +23,66 @@ const FORGET_AFTER_MS: u64 = 12 * 3_600_000;
 const IPV4_RANGE: Ipv4Addr = Ipv4Addr::new(243, 0, 0, 0);
 const IPV6_RANGE: Ipv6Addr = Ipv6Addr::new(0xfd49, 0x5354, 0x484d, 0, 0, 0, 0, 0);
 
-type Addresses = BTreeMap<ServiceName, Vec<IpAddr>>;
+/// The addresses of each service.
+pub(crate) type Addresses = OrdMap<ServiceName, Vec<IpAddr>>;
 
 /// The content of `state/unused-addresses.json`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct UnusedAddresses {
     /// Since when a service is neither imported nor shown by the hub, in Unix milliseconds.
-    since_ms: BTreeMap<ServiceName, u64>,
+    since_ms: OrdMap<ServiceName, u64>,
 }
 
 impl UnusedAddresses {
+    /// Notes for each of `services` whether its address is used.
+    pub(super) fn update(
+        &mut self,
+        known: &Addresses,
+        services: &BTreeSet<ServiceName>,
+        accepted: &AcceptedFacts,
+        mirror: &HubMirror,
+        now_ms: u64,
+    ) {
+        for name in services {
+            let is_imported = || accepted.members.values().any(|it| it.exports.get(name).is_some_and(|it| it.present));
+            if known.contains_key(name) && mirror.address(&name.to_string()).is_none() && !is_imported() {
+                self.since_ms.entry(name.clone()).or_insert(now_ms);
+            } else {
+                self.since_ms.remove(name);
+            }
+        }
+    }
+
     /// Removes the addresses that have been unused for long.
-    pub(super) fn expire(&mut self, known: &mut Addresses, accepted: &AcceptedFacts, mirror: &HubMirror, now_ms: u64) {
-        let listed: BTreeSet<&str> = mirror.of_kind(Kind::Address).map(|(key, _)| key.name.as_str()).collect_tree();
-        let exports = accepted.members.values().flat_map(|member| &member.exports);
-        let imported: BTreeSet<&ServiceName> =
-            exports.filter(|(_, fact)| fact.present).map(|(name, _)| name).collect_tree();
-        let unused =
-            known.keys().filter(|name| !imported.contains(name) && !listed.contains(name.to_string().as_str()));
-        self.since_ms =
-            unused.map(|name| (name.clone(), self.since_ms.get(name).copied().unwrap_or(now_ms))).collect_tree();
-        for (name, _) in self.since_ms.extract_if(.., |_, since_ms| now_ms.saturating_sub(*since_ms) >= FORGET_AFTER_MS)
-        {
-            known.remove(&name);
+    pub(super) fn expire(&mut self, known: &mut Addresses, now_ms: u64) {
+        let unused = self.since_ms.clone();
+        for (name, _) in unused.iter().filter(|(_, since_ms)| now_ms.saturating_sub(**since_ms) >= FORGET_AFTER_MS) {
+            self.since_ms.remove(name);
+            known.remove(name);
         }
     }
 }
 
-/// Adds the addresses of services that have none.
-pub(super) fn add_new(known: &mut Addresses, mirror: &HubMirror) {
-    let mut taken: BTreeSet<IpAddr> = known.values().flatten().copied().collect_tree();
+/// Adds the addresses of those `services` that have none.
+pub(super) fn add_new(known: &mut Addresses, services: &BTreeSet<ServiceName>, mirror: &HubMirror) {
+    let mut taken: Option<BTreeSet<IpAddr>> = None;
     let mut spares = (1..0xff_ffff).rev().map(numbered);
-    for (key, resource) in mirror.of_kind(Kind::Address) {
-        let Ok(name) = key.name.parse::<ServiceName>() else { continue };
-        let Ok(address) = Address::decode(resource.value.as_slice()) else { continue };
+    for name in services {
+        let resource = mirror.address(&name.to_string()).filter(|_| !known.contains_key(name));
+        let Some(address) = resource.and_then(|it| Address::decode(it.value.as_slice()).ok()) else { continue };
         let texts = [address.ipv4, address.ipv6];
         let offered: Vec<IpAddr> = texts.iter().filter_map(|text| text.parse().ok()).filter(is_in_range).collect();
-        if offered.is_empty() || known.contains_key(&name) {
+        if offered.is_empty() {
             continue;
         }
+
+        let taken = taken.get_or_insert_with(|| known.values().flatten().copied().collect_tree());
         // A restored hub hands out again what it allocated after the backup. An address never leaves the cluster, so one
         // from the far end of the range serves as well.
         let mut candidates = std::iter::once(offered).chain(&mut spares);
         let Some(free) = candidates.find(|it| !it.iter().any(|address| taken.contains(address))) else { continue };
         taken.extend(&free);
-        known.insert(name, free);
+        known.insert(name.clone(), free);
     }
 }
 

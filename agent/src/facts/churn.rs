@@ -18,6 +18,7 @@ use crate::exports::ExportChange;
 use crate::exports::signed_exports::{SignedExports, WITHDRAWALS_PER_FLOOR};
 use crate::imports::tests::{Signer, policy};
 use crate::imports::withdrawn::WITHDRAWN_MAX;
+use crate::outdated::Outdated;
 
 /// The exporter `west`, its resources in the hub, and what the importer `east` has accepted.
 struct Pair {
@@ -45,7 +46,7 @@ impl Pair {
         }
 
         let mut message = api::hub::WatchResponse { revision: self.hub.revision + 1, ..Default::default() };
-        for operation in self.signed.hub_operations(&self.hub) {
+        for operation in self.signed.hub_operations(&self.hub, &Outdated::All) {
             match operation.operation.unwrap() {
                 operation::Operation::Put(put) => {
                     message.put.push(Resource { key: put.key, revision: 1, value: put.value })
@@ -73,7 +74,10 @@ impl Pair {
 
     /// Whether `east` imports the export `resource` if the hub shows it in addition to its real content.
     fn imports(&self, facts: &RemoteFacts, resource: &Resource) -> bool {
-        let hub = mirror(self.hub.revision, self.hub.resources.values().chain([resource]).cloned().collect());
+        let hub = mirror(
+            self.hub.revision,
+            self.hub.resources.values().map(AsRef::as_ref).chain([resource]).cloned().collect(),
+        );
         let facts = import(facts, &policy(), &hub, 0);
         let name = &resource.key.as_ref().unwrap().name;
         facts.accepted.members[self.signed.cluster()].offered_to(&policy().own).any(|it| it.0.to_string() == *name)
@@ -152,8 +156,8 @@ fn an_instance_that_replaces_another_keeps_its_floor() {
     let now_ms = 1_000_000;
     let mut successor = SignedExports::load(Path::new("none/exports.json"), "west".parse().unwrap()).unwrap();
     successor.set_gateways(ca, &[], &Default::default(), Vec::new(), now_ms).unwrap();
-    successor.adopt_from_hub(ca, &pair.hub);
-    successor.sign_anew(ca, true, now_ms).unwrap();
+    successor.adopt_from_hub(ca, &pair.hub, &Outdated::All);
+    successor.renew_all(ca, now_ms).unwrap();
 
     pair.signed = successor;
     pair.change(vec![publish("new", "1")]);

@@ -32,6 +32,11 @@ pub(crate) struct DrainProgress {
 }
 
 impl DrainProgress {
+    /// Whether time alone can still change a share.
+    pub(crate) fn is_changing(&self, now_ms: u64) -> bool {
+        now_ms < self.since_ms.saturating_add(self.duration_ms.max(self.for_ms.unwrap_or(0)))
+    }
+
     /// The share among the drained cluster's own callers, or among the others. `None` if the drain does not affect them.
     pub(crate) fn share(&self, is_own: bool, now_ms: u64) -> Option<u32> {
         let ceiling = if is_own { self.own_ceiling_percent? } else { self.ceiling_percent.unwrap_or(100) };

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use file_changes::FileChanges;
 use identity::now_ms;
 use mesh::CollectTree as _;
 use mesh::model::{ClusterName, TrustDomain};
@@ -18,11 +19,15 @@ use crate::config::Acceptance;
 use crate::imports::AcceptancePolicy;
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
+use crate::operator_files::{Entries, read_entries};
 use crate::state::{StateError, failures};
 use crate::trust::peer_trust::PeerTrust;
+use crate::work::{BUSY_TICK, IDLE_TICK, next_tick, until};
 
-/// How often files that operators write (acceptance) are read.
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// The pause after a write that has failed.
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
+/// The directory, below the data directory, in which operators accept roots and scopes.
+const ACCEPTED: &str = "accepted";
 
 /// The task that updates the facts.
 pub(crate) struct Importer {
@@ -60,14 +65,37 @@ struct Writer {
     running: JoinSet<Result<Arc<RemoteFacts>, StateError>>,
     /// When the last attempt failed. It may have replaced some of the files.
     failed_at: Option<Instant>,
+    /// Since when there are changes that no write has taken.
+    waiting_since: Option<Instant>,
+    /// When to write them.
+    due: Option<Instant>,
 }
 
 impl Writer {
-    fn start_if_due(&mut self, data_dir: &Path, versions: &Versions) {
-        let is_paused = self.failed_at.is_some_and(|at| at.elapsed() < POLL_INTERVAL / 2);
-        if versions.is_stored() || is_paused || !self.running.is_empty() {
+    fn start_if_due(&mut self, data_dir: &Path, versions: &Versions, now: Instant) {
+        self.due = None;
+        if versions.is_stored() || !self.running.is_empty() {
             return;
         }
+
+        let due = match self.failed_at {
+            Some(at) => at + RETRY_INTERVAL,
+            None => *self.waiting_since.get_or_insert(now) + versions.write_delay(),
+        };
+        if now < due {
+            self.due = Some(due);
+        } else {
+            self.start(data_dir, versions);
+        }
+    }
+
+    /// Writes the changes now, unless a write is running.
+    fn start(&mut self, data_dir: &Path, versions: &Versions) {
+        if versions.is_stored() || !self.running.is_empty() {
+            return;
+        }
+
+        self.waiting_since = None;
         let data_dir = data_dir.to_owned();
         let before = self.failed_at.is_none().then(|| versions.stored());
         let facts = versions.newest();
@@ -90,16 +118,24 @@ impl Writer {
 
 impl Importer {
     pub(crate) async fn run(mut self, shutdown: CancellationToken) {
-        let mut timer = tokio::time::interval(POLL_INTERVAL);
         let mut versions = Versions::new(Arc::clone(&self.facts.borrow()), Instant::now());
         let mut writer = Writer::default();
         let mut imported: Option<Imported> = None;
         let mut led = self.leadership.leads();
+        let mut accepted_files = FileChanges::of([self.data_dir.join(ACCEPTED)]);
+        let mut policy = self.read_policy(&mut accepted_files);
+        let mut store_failures = failures::changes();
+        let mut tick = BUSY_TICK;
+
         loop {
             let mut has_changed = false;
             tokio::select! {
                 () = shutdown.cancelled() => return,
-                _ = timer.tick() => {}
+                () = next_tick(tick) => {}
+                () = until(writer.due.take()) => {}
+                () = accepted_files.next() => policy = self.read_policy(&mut accepted_files),
+                Ok(()) = self.trust.changed() => policy = self.read_policy(&mut accepted_files),
+                Ok(()) = store_failures.changed() => {}
                 changed = self.mirror.changed() => if changed.is_err() { return },
                 () = self.leadership.changed() => {}
                 Some(Ok(outcome)) = writer.running.join_next() => {
@@ -107,41 +143,56 @@ impl Importer {
                     has_changed = true;
                 }
             }
+
+            let began_ms = now_ms();
             let leads = self.leadership.leads();
+            let is_new_leader = leads && !led;
             if writer.running.is_empty() {
                 let has_news = paths(&self.data_dir).map(|file| self.leadership.take_news(&file)).contains(&true);
-                if has_news || (leads && !led) {
+                if has_news || is_new_leader {
                     self.reload(&mut versions).await;
                     imported = imported.filter(|_| !leads);
                     has_changed = true;
                 }
                 led = leads;
             }
-            has_changed |= self.import(&mut versions, &mut imported, leads).await;
-            if leads {
-                writer.start_if_due(&self.data_dir, &versions);
+            has_changed |= self.import(&mut versions, &mut imported, &policy, leads).await;
+            if is_new_leader {
+                // What its predecessor has not stored has waited already.
+                writer.start(&self.data_dir, &versions);
+            } else if leads {
+                writer.start_if_due(&self.data_dir, &versions, Instant::now());
             }
             if has_changed || versions.is_behind() {
                 self.publish(versions.in_effect(Instant::now()));
             }
             self.report_store(versions.is_overdue(Instant::now()));
+
+            let is_busy = versions.is_behind() || versions.newest().hub_facts.has_changing_share(began_ms);
+            tick = if is_busy { BUSY_TICK } else { IDLE_TICK };
         }
     }
 
     /// Reads the mirror, unless that would change nothing. Returns whether it did.
-    async fn import(&mut self, versions: &mut Versions, imported: &mut Option<Imported>, leads: bool) -> bool {
+    async fn import(
+        &mut self,
+        versions: &mut Versions,
+        imported: &mut Option<Imported>,
+        policy: &AcceptancePolicy,
+        leads: bool,
+    ) -> bool {
         let Some(mirror) = self.mirror.borrow_and_update().clone() else { return false };
-        let policy = self.policy();
         let before = versions.newest();
         let is_known = |known: &Imported| match leads {
-            true => known.is_current(&before, &policy, &mirror, now_ms()),
+            true => known.is_current(&before, policy, &mirror, now_ms()),
             // A follower without the hub would withdraw what the leader has stored since.
-            false => Arc::ptr_eq(&known.mirror, &mirror) && known.policy == policy,
+            false => Arc::ptr_eq(&known.mirror, &mirror) && known.policy == *policy,
         };
         if imported.as_ref().is_some_and(is_known) {
             return false;
         }
         *imported = Some(Imported { mirror: Arc::clone(&mirror), policy: policy.clone() });
+        let policy = policy.clone();
         let facts = tokio::task::spawn_blocking(move || import(&before, &policy, &mirror, now_ms())).await;
         facts.map(|facts| versions.handle_import(facts)).is_ok()
     }
@@ -190,28 +241,30 @@ impl Importer {
         }
     }
 
-    fn policy(&self) -> AcceptancePolicy {
-        let accepted = self.data_dir.join("accepted");
+    fn read_policy(&self, files: &mut FileChanges) -> AcceptancePolicy {
+        let [fingerprints, scope_digests] = ["", ".scope"].map(|suffix| digests(&self.data_dir.join(ACCEPTED), suffix));
+        if !fingerprints.is_complete || !scope_digests.is_complete {
+            files.retry();
+        }
+
         let mut reserved = BTreeSet::from([self.own_trust_domain.clone(), self.hub_trust_domain.clone()]);
         reserved.extend(self.trust.borrow().federated.keys().cloned());
         AcceptancePolicy {
             own: self.own.clone(),
             reserved,
             manual: self.acceptance == Acceptance::Manual,
-            fingerprints: digests(&accepted, ""),
-            scope_digests: digests(&accepted, ".scope"),
+            fingerprints: fingerprints.values,
+            scope_digests: scope_digests.values,
         }
     }
 }
 
 /// `accepted/<cluster>` holds the fingerprint of its root, and `accepted/<cluster>.scope` the digest of a scope.
-fn digests(directory: &Path, suffix: &str) -> BTreeMap<ClusterName, String> {
-    let entries = std::fs::read_dir(directory).into_iter().flatten().flatten();
-    let read = |entry: std::fs::DirEntry| {
-        let cluster: ClusterName = entry.file_name().to_str()?.strip_suffix(suffix)?.parse().ok()?;
-        Some((cluster, text_file::read(entry.path()).ok()?.trim().to_ascii_lowercase()))
-    };
-    entries.filter_map(read).collect_tree()
+fn digests(directory: &Path, suffix: &str) -> Entries<ClusterName, String> {
+    read_entries(directory, |path| {
+        let cluster: ClusterName = path.file_name()?.to_str()?.strip_suffix(suffix)?.parse().ok()?;
+        Some(text_file::read(path).map(|text| (cluster, text.trim().to_ascii_lowercase())))
+    })
 }
 
 #[cfg(test)]

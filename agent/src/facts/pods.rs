@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::trust::Export;
+use imbl::OrdMap;
 use mesh::CollectTree as _;
 use mesh::model::{ClusterName, PodNumber, PodRange, ServiceName};
 
@@ -14,7 +15,7 @@ use crate::imports::AcceptedFacts;
 const MAX_REMEMBERED_PODS: usize = 65_536;
 
 /// The numbers that this cluster has chosen, by [`key`]. A pod keeps its number as long as it is known.
-pub(crate) type PodNumbers = BTreeMap<String, PodNumber>;
+pub(crate) type PodNumbers = OrdMap<String, PodNumber>;
 
 /// The range of each cluster that has one, this cluster included.
 pub(crate) type PodRanges = BTreeMap<ClusterName, PodRange>;
@@ -22,6 +23,12 @@ pub(crate) type PodRanges = BTreeMap<ClusterName, PodRange>;
 /// Identifies a pod.
 pub(crate) fn key(cluster: &ClusterName, service: &ServiceName, pod: &str) -> String {
     format!("{cluster}/{service}/{pod}")
+}
+
+/// The service in a [`key`].
+pub(crate) fn service_of(key: &str) -> Option<ServiceName> {
+    let mut parts = key.split('/').skip(1);
+    format!("{}/{}", parts.next()?, parts.next()?).parse().ok()
 }
 
 /// Returns the global number of a hostname in an export. `range` is the range of the exporting cluster.
@@ -53,6 +60,17 @@ pub(super) fn follow_ranges<'a>(
     claims.filter(|(_, range)| taken.insert(*range)).map(|(cluster, range)| (cluster.clone(), range)).collect_tree()
 }
 
+/// Whether [`assign_numbers`] can change anything for the exports of the `changed` services.
+pub(super) fn need_numbers(numbers: &PodNumbers, accepted: &AcceptedFacts, changed: &BTreeSet<&ServiceName>) -> bool {
+    changed.iter().any(|service| {
+        accepted.members.iter().any(|(cluster, member)| {
+            let Some(export) = member.exports.get(*service).map(|fact| &fact.value) else { return false };
+            !export.global_positions.is_empty()
+                || export.pods.iter().any(|pod| !numbers.contains_key(&key(cluster, service, &pod.name)))
+        })
+    })
+}
+
 /// Assigns a number to every pod of the accepted exports, outside the clusters' ranges. The search begins at the pod's
 /// preferred number, so that a cluster which lost its state mostly assigns the same again.
 pub(crate) fn assign_numbers(numbers: &PodNumbers, accepted: &AcceptedFacts, ranges: &PodRanges) -> PodNumbers {
@@ -67,10 +85,11 @@ pub(crate) fn assign_numbers(numbers: &PodNumbers, accepted: &AcceptedFacts, ran
         }
     }
 
-    let mut numbers = numbers.clone();
     let is_full = numbers.len() + present.len() > MAX_REMEMBERED_PODS;
     // A number that was chosen before a range was known can collide with a global address, which cannot change.
-    numbers.retain(|key, number| !global.contains(number) && (!is_full || present.contains_key(key)));
+    let dropped =
+        numbers.iter().filter(|(key, number)| global.contains(number) || (is_full && !present.contains_key(*key)));
+    let mut numbers = dropped.fold(numbers.clone(), |kept, (key, _)| kept.without(key));
 
     let reserved: BTreeSet<PodRange> = ranges.values().copied().collect_tree();
     let mut taken: BTreeSet<PodNumber> = numbers.values().copied().collect_tree();

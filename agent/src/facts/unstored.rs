@@ -2,7 +2,35 @@
 
 use std::sync::Arc;
 
+use mesh::model::changed_shared_keys;
+
+use crate::exports::differ_in_counts_only;
 use crate::imports::{AcceptedFact, AcceptedFacts, AcceptedMember};
+
+/// The stored facts, with the newest versions of the exports that differ only in their counts of pods. Those grant and
+/// remove no access, so they apply before they are stored.
+pub(super) fn with_new_counts(stored: &AcceptedFacts, newest: &AcceptedFacts) -> AcceptedFacts {
+    let mut facts = stored.clone();
+    for (cluster, member) in &mut facts.members {
+        let Some((stored, newest)) = stored.members.get(cluster).zip(newest.members.get(cluster)) else { continue };
+        for name in changed_shared_keys(&stored.exports, &newest.exports) {
+            if let Some((old, new)) = stored.exports.get(name).zip(newest.exports.get(name))
+                && old.present
+                && new.present
+                && new.value.serial > old.value.serial
+                && differ_in_counts_only(&old.value, &new.value)
+            {
+                Arc::make_mut(member).exports.insert(name.clone(), Arc::clone(new));
+            }
+        }
+
+        // Later comparisons then need only the pointers.
+        if member == newest {
+            *member = Arc::clone(newest);
+        }
+    }
+    facts
+}
 
 /// The newest versions of the stored facts, because any of them can take access away. A new cluster waits until its root is
 /// pinned, and a new export until its address is stored.
@@ -20,11 +48,17 @@ pub(super) fn without_additions(stored: &AcceptedFacts, newest: &AcceptedFacts) 
 
 fn narrow(member: &mut AcceptedMember, stored: &AcceptedMember) {
     member.bundle.present &= stored.bundle.present;
-    member.exports.retain(|name, export| {
-        let known = stored.exports.get(name);
-        export.present &= known.is_some_and(|it| it.present);
-        known.is_some()
-    });
+
+    let newest = member.exports.clone();
+    for name in changed_shared_keys(&stored.exports, &newest) {
+        match (stored.exports.get(name), newest.get(name)) {
+            (None, _) => drop(member.exports.remove(name)),
+            (Some(known), Some(export)) if export.present && !known.present => {
+                member.exports.insert(name.clone(), Arc::new(AcceptedFact { present: false, ..(**export).clone() }));
+            }
+            _ => {}
+        }
+    }
 }
 
 /// The facts that are stored now, with those changes since `before` that they lack.
@@ -33,12 +67,12 @@ pub(super) fn rebase(own: &AcceptedFacts, before: &AcceptedFacts, now: &Accepted
     for (name, own) in &own.members {
         let before = before.members.get(name);
         let member = facts.members.entry(name.clone()).or_insert_with(|| Arc::clone(own));
+        if own == member {
+            continue;
+        }
         if Some(&*member) == before {
             *member = Arc::clone(own);
-        } else if Some(own) != before
-            && own != member
-            && own.trust.roots().iter().any(|it| member.trust.roots().contains(it))
-        {
+        } else if Some(own) != before && own.trust.roots().iter().any(|it| member.trust.roots().contains(it)) {
             // Without a common root, the cluster has a new CA, whose serials start again.
             rebase_member(own, before.map(AsRef::as_ref), Arc::make_mut(member));
         }
@@ -63,8 +97,9 @@ fn rebase_member(own: &AcceptedMember, before: Option<&AcceptedMember>, now: &mu
         now.gateways.clone_from(&own.gateways);
     }
     for (name, export) in &own.exports {
-        if is_ahead(export, before.and_then(|it| it.exports.get(name)), now.exports.get(name), |it| it.serial) {
-            now.exports.insert(name.clone(), export.clone());
+        let [earlier, stored] = [before, Some(&*now)].map(|member| member?.exports.get(name).map(Arc::as_ref));
+        if is_ahead(export, earlier, stored, |it| it.serial) {
+            now.exports.insert(name.clone(), Arc::clone(export));
         }
     }
 }

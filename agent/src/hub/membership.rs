@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::hub::{HubRoots, MemberSummary, SummaryReport, SyncRootsRequest};
+use file_changes::FileChanges;
 use hub_client::{HubClient, HubError, MemberFile, MemberFileError, OwnInstance, Standing, summary};
 use identity::{Svid, TrustBundles, root_hash, unix_ms};
 use tokio::sync::{Notify, watch};
@@ -19,11 +20,10 @@ use super::{Cadence, Summarizer};
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
 use crate::state::{self, StateError};
+use crate::work::{IDLE_TICK, next_tick};
 
-/// How often the file is compared with what is known, and how often the hub is asked while there are two roots.
+/// How often the hub is asked while there are two roots.
 const SHORT_INTERVAL: Duration = Duration::from_secs(1);
-/// How often the summary is compared with the one that the hub has.
-const SUMMARY_INTERVAL: Duration = Duration::from_secs(2);
 
 #[derive(Debug, thiserror::Error)]
 enum UpdateError {
@@ -123,10 +123,10 @@ impl Membership {
         }
     }
 
-    /// Resolves after [`SUMMARY_INTERVAL`] at the earliest, which limits the rate of summaries.
+    /// Resolves at a tick, which limits the rate of summaries.
     async fn summary_differs_from(&self, delivered: Option<Edition>) {
         loop {
-            tokio::time::sleep(SUMMARY_INTERVAL).await;
+            next_tick(IDLE_TICK).await;
             if delivered != Some(self.edition_of(&self.summarizer.summarize())) {
                 return;
             }
@@ -140,13 +140,30 @@ impl Membership {
     async fn follow_file(&self, mut announced: watch::Receiver<Option<HubRoots>>, in_file: watch::Sender<InFile>) {
         let mut addresses = self.stored_addresses.clone();
         let mut unstored = None;
+        let mut file = FileChanges::of([self.path.clone()]);
+        let mut leadership = self.leadership.clone();
+
         loop {
-            // Each answer counts once, or an old one would bring back a root that a new join has replaced.
-            let answered = timeout(SHORT_INTERVAL, announced.changed()).await.is_ok();
-            let roots = announced.borrow().clone().filter(|_| answered);
+            let roots = tokio::select! {
+                // Each answer counts once, or an old one would bring back a root that a new join has replaced.
+                Ok(()) = announced.changed() => announced.borrow().clone(),
+                () = file.next() => None,
+                () = leadership.changed() => None,
+                () = self.addresses_differ_from(&addresses) => None,
+            };
+
             if let Err(error) = self.update(roots, &mut addresses, &mut unstored, &in_file).await {
+                file.retry();
                 tracing::warn!(error = &error as &dyn std::error::Error, "failed to update hub.json");
             }
+        }
+    }
+
+    /// The client can learn addresses from any answer of the hub.
+    async fn addresses_differ_from(&self, known: &[String]) {
+        next_tick(IDLE_TICK).await;
+        while self.client.addresses() == known {
+            next_tick(IDLE_TICK).await;
         }
     }
 

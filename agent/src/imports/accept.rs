@@ -243,7 +243,7 @@ fn accept_export(
             "an export has an unknown hash key, so sessions from this cluster are not sticky"
         );
     }
-    Arc::make_mut(member).exports.insert(name, AcceptedFact { signed, value, present: true });
+    Arc::make_mut(member).exports.insert(name, Arc::new(AcceptedFact { signed, value, present: true }));
     Ok(())
 }
 

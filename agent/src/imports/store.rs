@@ -1,5 +1,5 @@
-//! The accepted facts on disk: `data_dir/state/imports.json`, replaced and fsynced with every change, before the change
-//! is used.
+//! The accepted facts on disk: `data_dir/state/imports.json`, replaced and fsynced before a change is used. Only
+//! new counts of pods are used first.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -8,6 +8,7 @@ use std::sync::Arc;
 use api::trust::{Bundle, Export, GatewaySet, Signed};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use imbl::OrdMap;
 use mesh::CollectTree as _;
 use mesh::model::{ClusterName, ScopeRecord, ServiceName};
 use prost::Message;
@@ -85,10 +86,10 @@ fn restore(stored: StoredMember) -> Result<AcceptedMember, String> {
     let gateways: Option<AcceptedFact<GatewaySet>> = stored.gateways.map(fact).transpose()?;
 
     let withdrawn = stored.withdrawn.into_iter().map(|(name, serial)| (name, AcceptedFact::withdrawn(serial)));
-    let mut exports: BTreeMap<ServiceName, AcceptedFact<Export>> = withdrawn.collect_tree();
+    let mut exports: OrdMap<ServiceName, Arc<AcceptedFact<Export>>> = withdrawn.collect();
     for (name, stored) in stored.exports {
         let fact: AcceptedFact<Export> = fact(stored)?;
-        exports.insert(name, if fact.present { fact } else { AcceptedFact::withdrawn(fact.value.serial) });
+        exports.insert(name, if fact.present { Arc::new(fact) } else { AcceptedFact::withdrawn(fact.value.serial) });
     }
 
     Ok(AcceptedMember { bundle, trust, gateways, exports, scope: stored.scope })

@@ -9,6 +9,7 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use api::trust::{Export, Signed};
+use mesh::model::changed_shared_keys;
 
 use super::{AcceptedFact, AcceptedFacts, AcceptedMember};
 
@@ -18,8 +19,8 @@ pub(crate) const WITHDRAWN_MAX: usize = 4096;
 
 impl AcceptedFact<Export> {
     /// Creates the record of a withdrawn export, which keeps only the serial.
-    pub(super) fn withdrawn(serial: u64) -> Self {
-        Self { signed: Signed::default(), value: Export { serial, ..Export::default() }, present: false }
+    pub(super) fn withdrawn(serial: u64) -> Arc<Self> {
+        Arc::new(Self { signed: Signed::default(), value: Export { serial, ..Export::default() }, present: false })
     }
 }
 
@@ -37,6 +38,16 @@ impl AcceptedMember {
     }
 }
 
+/// Whether [`forget`] can change `after`, given that it cannot change `before`.
+pub(crate) fn may_forget(before: &AcceptedFacts, after: &AcceptedFacts) -> bool {
+    after.members.iter().any(|(cluster, new)| {
+        let Some(old) = before.members.get(cluster) else { return true };
+        let is_withdrawn = |name| new.exports.get(name).is_some_and(|fact| !fact.present);
+        old.export_floor() != new.export_floor()
+            || changed_shared_keys(&old.exports, &new.exports).into_iter().any(is_withdrawn)
+    })
+}
+
 /// Forgets the withdrawn exports that are below their member's floor. If more than [`WITHDRAWN_MAX`] remain, the
 /// members that have the most also lose their oldest ones.
 pub(crate) fn forget(accepted: &mut AcceptedFacts) {
@@ -47,7 +58,11 @@ pub(crate) fn forget(accepted: &mut AcceptedFacts) {
 
     for (member, count) in accepted.members.values_mut().zip(counts) {
         if let Some(&newest_forgotten) = member.withdrawn_serials().get(count.min(share)) {
-            Arc::make_mut(member).exports.retain(|_, it| it.present || it.value.serial > newest_forgotten);
+            let exports = &mut Arc::make_mut(member).exports;
+            for (name, _) in exports.clone().iter().filter(|(_, it)| !it.present && it.value.serial <= newest_forgotten)
+            {
+                exports.remove(name);
+            }
         }
     }
 }

@@ -357,7 +357,7 @@ impl ClusterView {
         let same_inventory = Arc::ptr_eq(&self.inventory, &current.inventory);
         let same = same_inventory
             && self.gateways == current.gateways
-            && *self.addresses == *current.addresses
+            && self.addresses == current.addresses
             && self.pod_contact == current.pod_contact;
         let compiled = || match same_inventory {
             true => Content { digests: BTreeMap::new(), ..current.clone() },

@@ -63,6 +63,15 @@ impl TrustObjects {
         self.request.texts.borrow().as_ref()?.get(REQUEST_FILE).cloned()
     }
 
+    /// Resolves when the request or the provided CA has changed.
+    pub(crate) async fn changed(&mut self) {
+        tokio::select! {
+            Ok(()) = self.request.texts.changed() => {}
+            Ok(()) = self.provided.texts.changed() => {}
+            else => std::future::pending().await,
+        }
+    }
+
     pub(crate) fn provided(&self) -> Option<ProvidedCa> {
         self.provided.texts.borrow().clone().map(ProvidedCa)
     }

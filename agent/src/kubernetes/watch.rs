@@ -38,6 +38,7 @@ use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::Instant;
 
 use crate::metrics::Metrics;
+use crate::work::{BUSY_TICK, IDLE_TICK, next_tick};
 use last_valid::LastValid;
 use observed::{Change, Content, Observed};
 use pace::Pace;
@@ -51,8 +52,6 @@ pub(crate) use objects::Objects;
 const SECRETS_GRACE: Duration = Duration::from_secs(15);
 /// Changes that wait to be taken over. Tasks wait while they are more.
 const PENDING_CHANGES: usize = 256;
-/// How often the metric of the age is renewed while the contact is lost.
-const AGE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The signals that make the source publish its objects, in addition to the events of its watches.
 pub(crate) struct Signals {
@@ -76,7 +75,6 @@ pub(crate) async fn run(
     let mut observed = Observed::default();
     let mut source = Source::default();
     let mut pace = Pace::default();
-    let mut age = tokio::time::interval(AGE_INTERVAL);
     tasks.reconcile(&source.wanted(&observed));
 
     loop {
@@ -133,7 +131,7 @@ pub(crate) async fn run(
             () = hurry.notified() => pace.handle_urgent_change(Instant::now()),
             Ok(()) = away_since.changed() => pace.handle_change(Instant::now()),
             Ok(()) = last_valid.changed(), if !objects.borrow().refused.is_empty() => pace.handle_change(Instant::now()),
-            _ = age.tick() => {
+            () = next_tick(if source.complete { IDLE_TICK } else { BUSY_TICK }) => {
                 metrics.source_age(objects.borrow().lost_since);
                 if source.is_overdue() {
                     pace.handle_change(Instant::now());

@@ -41,14 +41,14 @@ pub(super) struct Receivers {
     /// What the newest snapshot was compiled from, for object status and the webhooks.
     pub(super) compiled: watch::Receiver<Option<Arc<InForce>>>,
     /// The compiled routes and DestinationRules of the exported services.
-    pub(super) exported_configs: watch::Receiver<Arc<ExportedConfigs>>,
+    pub(super) exported_configs: watch::Receiver<ExportedConfigs>,
     /// The digests of the manifest files that are in effect.
     pub(super) in_force: watch::Receiver<Arc<BTreeMap<String, String>>>,
 }
 
 /// The sending ends. Each field moves into the tasks that write it, so a channel closes when its writers exit.
 pub(super) struct Senders {
-    /// For the task that polls the manifest directory. On Kubernetes it is unused, and stays open until the agent exits.
+    /// For the task that reads the manifest directory. On Kubernetes it is unused, and stays open until the agent exits.
     pub(super) files: watch::Sender<Arc<Files>>,
     /// For the task that follows the cluster's objects.
     pub(super) content: ContentSenders,
@@ -65,7 +65,7 @@ pub(super) struct PublisherSenders {
     pub(super) snapshots: watch::Sender<Option<Arc<Snapshot>>>,
     pub(super) findings: watch::Sender<FindingSet>,
     pub(super) compiled: watch::Sender<Option<Arc<InForce>>>,
-    pub(super) exported_configs: watch::Sender<Arc<ExportedConfigs>>,
+    pub(super) exported_configs: watch::Sender<ExportedConfigs>,
     pub(super) in_force: watch::Sender<Arc<BTreeMap<String, String>>>,
 }
 
@@ -95,7 +95,7 @@ pub(super) fn open(restored: RestoredState, own: OwnInstance) -> (Senders, Recei
             snapshots: watch::Sender::new(None),
             findings: watch::Sender::default(),
             compiled: watch::Sender::new(None),
-            exported_configs: watch::Sender::new(Arc::default()),
+            exported_configs: watch::Sender::default(),
             in_force: watch::Sender::new(Arc::default()),
         },
         hub: HubSenders {

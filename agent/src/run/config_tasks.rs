@@ -7,6 +7,7 @@ use std::time::Duration;
 use config::LocalCluster;
 use config::local::{HostAnswers, HostStatus};
 use discovery::server::Server;
+use telemetry::Shutdown;
 use tokio::sync::watch;
 
 use super::channels::PublisherSenders;
@@ -44,20 +45,17 @@ pub(super) async fn follow_cluster(wiring: &Wiring<'_>, cluster: &Cluster, sende
     Some(())
 }
 
-/// Starts the tasks that poll and parse the manifest directory.
+/// Starts the tasks that read and parse the manifest directory.
 pub(super) fn follow_directory(
     wiring: &Wiring<'_>,
     directory: &Path,
     files_tx: watch::Sender<Arc<Files>>,
     senders: ContentSenders,
+    shutdown: &Shutdown,
 ) {
     let (files, trust_domain) = (wiring.receivers.files.clone(), wiring.trust_domain.clone());
-    telemetry::spawn(source::follow(
-        directory.to_owned(),
-        manifests_path(wiring.config),
-        files_tx,
-        wiring.stop.clone(),
-    ));
+    // The exit waits for its last write.
+    shutdown.spawn(source::follow(directory.to_owned(), manifests_path(wiring.config), files_tx, wiring.stop.clone()));
     let answers = start_host_resolver(wiring);
     telemetry::spawn(senders.follow(files, answers, move |files, current| current.updated(files, &trust_domain)));
 }
@@ -103,13 +101,15 @@ pub(super) fn start_publisher(wiring: &Wiring<'_>, senders: PublisherSenders, al
         in_force: senders.in_force,
         revisions: allocators.revisions,
         listeners: Arc::new(allocators.listeners.shared(wiring.leadership.clone()).into()),
+        leadership: wiring.leadership.clone(),
         metrics: wiring.metrics.clone(),
         last: None,
         is_interim: false,
+        is_rotated: false,
         leaving: Default::default(),
     };
     // The first snapshot is complete before the first client can connect.
-    publisher.publish(&read_registrations(&config.data_dir.join("bootstrap")));
+    publisher.publish(&read_registrations(&config.data_dir.join("bootstrap")).values);
     telemetry::spawn(publisher.run(wiring.stop.clone()));
 }
 

@@ -33,7 +33,7 @@ impl RestoredState {
             Source::Directory(directory) => {
                 defaults::store(&config.data_dir)?;
                 restored.allows_all_external_hosts = config.allows_all_external_hosts;
-                source::poll(directory, &path, &restored).unwrap_or(restored)
+                source::read_at_start(directory, &path, restored)
             }
             Source::Kubernetes => restored,
         };

@@ -30,7 +30,7 @@ pub(super) fn rotator(
     Rotator {
         trust: receivers.trust.clone(),
         cluster: config.cluster.clone(),
-        site: Site { data_dir: config.data_dir.clone(), kubernetes: wiring.cluster.map(Cluster::trust_objects) },
+        site: Site::new(config.data_dir.clone(), wiring.cluster.map(Cluster::trust_objects)),
         svid_ttl: config.svid_ttl,
         authority,
         facts: receivers.facts.clone(),

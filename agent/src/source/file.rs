@@ -1,6 +1,7 @@
 //! One file of the directory, and which version of each of its objects is in effect.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use config::{LostObject, read_manifests};
 use federation_crds::{Manifest, ManifestError, ManifestErrors, Purpose, Reading, Rejected, decode, too_large};
@@ -17,7 +18,7 @@ pub(super) const UNREADABLE_PREFIX: &[u8] = b"!file-unreadable ";
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(super) struct SourceFile {
     /// The content last read, good or bad; `None` before the first scan.
-    pub(super) last_read: Option<Vec<u8>>,
+    pub(super) last_read: Option<Arc<Vec<u8>>>,
     /// The last valid version of each object; `None` if no object has ever been valid.
     pub(super) in_effect: Option<InEffect>,
     /// The errors of `last_read`.
@@ -33,6 +34,8 @@ pub(super) struct SourceFile {
 pub(super) struct InEffect {
     /// A text with these objects, for the record. It is the file's own text if that has no errors.
     pub(super) text: String,
+    /// The hash of the text.
+    pub(super) digest: String,
     pub(super) manifests: Vec<Manifest>,
     /// What another build read in the text and this one cannot.
     pub(super) lost: Vec<LostObject>,
@@ -48,13 +51,23 @@ impl SourceFile {
             true => Vec::new(),
             false => lost_objects(federation_crds::read_manifests(&text, name, Purpose::Run).errors),
         };
-        let in_effect = Some(InEffect { text, manifests, lost });
+        let in_effect = Some(InEffect::new(text, manifests, lost));
         Self { in_effect, never_valid: rejected, is_history_known: true, ..Self::default() }
+    }
+
+    /// The objects in effect.
+    pub(super) fn manifests(&self) -> &[Manifest] {
+        self.in_effect.as_ref().map_or(&[], |good| &good.manifests)
+    }
+
+    /// Whether all of its text is in effect.
+    pub(super) fn is_plainly_valid(&self) -> bool {
+        self.error.is_none() && self.in_effect.as_ref().is_some_and(|good| good.lost.is_empty())
     }
 
     /// Takes over new content. Its valid objects apply. While it has errors, every other object keeps its last valid
     /// version, even one that seems to be deleted, because the error may be what hides it.
-    pub(super) fn followed_by(self, name: &str, content: Vec<u8>) -> Self {
+    pub(super) fn followed_by(self, name: &str, content: Arc<Vec<u8>>) -> Self {
         let previous: BTreeMap<_, _> =
             self.in_effect.iter().flat_map(|it| &it.manifests).map(|it| (it.key(), it)).collect_tree();
         let (text, read) = read(name, &content);
@@ -65,7 +78,7 @@ impl SourceFile {
 
         let last_read = Some(content);
         if read.errors.is_empty() {
-            let in_effect = Some(InEffect { text, manifests: read.manifests, lost: Vec::new() });
+            let in_effect = Some(InEffect::new(text, read.manifests, Vec::new()));
             return Self { last_read, in_effect, is_history_known: true, ..Self::default() };
         }
 
@@ -82,6 +95,10 @@ impl SourceFile {
 }
 
 impl InEffect {
+    fn new(text: String, manifests: Vec<Manifest>, lost: Vec<LostObject>) -> Self {
+        Self { digest: identity::root_hash(text.as_bytes()), text, manifests, lost }
+    }
+
     /// These objects with a text of their own. A text with lost objects stays, because only it has those objects.
     fn after(previous: Option<Self>, mut manifests: Vec<Manifest>) -> Option<Self> {
         manifests.sort_by_cached_key(Manifest::key);
@@ -97,7 +114,7 @@ impl InEffect {
             object["kind"] = manifest.kind().as_str().into();
             Some(format!("---\n{object}\n"))
         };
-        Some(Self { text: manifests.iter().filter_map(document).collect(), manifests, lost: Vec::new() })
+        Some(Self::new(manifests.iter().filter_map(document).collect(), manifests, Vec::new()))
     }
 }
 

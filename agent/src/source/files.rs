@@ -1,18 +1,24 @@
 //! The files of a directory, and which content of each is in effect.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use admin_api::agent::FileStatus;
-use config::{Inventory, LostObject, Substitute};
-use federation_crds::{Manifest, ManifestKey, Rejected};
+use config::{LostObject, Substitute};
+use federation_crds::{MESHED_ANNOTATION, Manifest, ManifestKey, Rejected};
+use imbl::OrdMap;
 use mesh::CollectTree as _;
+use mesh::model::changed_shared_keys;
 
+use super::directory::Scan;
 use super::file::SourceFile;
 
-/// The files of the directory, as far as they parse.
+/// The files of the directory, as far as they parse. Clones share the files and objects that they do not change.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Files {
-    files: BTreeMap<String, SourceFile>,
+    files: OrdMap<String, Arc<SourceFile>>,
+    /// The versions of each object that are in effect in some file, in the order of the files.
+    objects: OrdMap<ManifestKey, Vec<Definition>>,
     /// Set while the directory itself cannot be read.
     directory_error: Option<String>,
     /// The record of the last good texts is damaged, and a file that cannot be read may have had one.
@@ -21,11 +27,36 @@ pub struct Files {
     pub(crate) allows_all_external_hosts: bool,
 }
 
+/// An object in one file.
+#[derive(Debug, Clone, PartialEq)]
+struct Definition {
+    file: Arc<str>,
+    manifest: Manifest,
+}
+
+impl Definition {
+    /// The address of a pod without a sidecar can stand for its identity, so such pods are never only endpoints.
+    fn has_only_other_pods_than(&self, before: &Self) -> bool {
+        let (Manifest::EndpointSlice(old), Manifest::EndpointSlice(new)) = (&before.manifest, &self.manifest) else {
+            return false;
+        };
+        let is_meshed = new.metadata.annotations.as_ref().and_then(|all| all.get(MESHED_ANNOTATION));
+
+        self.file == before.file
+            && is_meshed.is_some_and(|value| value == "true")
+            && new.metadata == old.metadata
+            && new.ports == old.ports
+    }
+}
+
 impl Files {
     /// Starts from the last good texts of an earlier run: a file that is bad now keeps its earlier content.
     pub fn restore(texts: BTreeMap<String, String>) -> Self {
-        let restored = |(name, text): (String, String)| (name.clone(), SourceFile::restore(&name, text));
-        Self { files: texts.into_iter().map(restored).collect_tree(), ..Self::default() }
+        let mut files = Self::default();
+        for (name, text) in texts {
+            files.set(&name, Some(SourceFile::restore(&name, text)));
+        }
+        files
     }
 
     /// Starts without knowing what was in effect in an earlier run.
@@ -33,22 +64,9 @@ impl Files {
         Self { is_record_damaged: true, ..Self::default() }
     }
 
-    /// Whether a scan found what the one before it found.
-    pub(super) fn is_current(&self, scan: &Result<BTreeMap<String, Vec<u8>>, String>) -> bool {
-        match scan {
-            Ok(scan) => {
-                let read = self.files.iter().map(|(name, file)| (name, file.last_read.as_ref()));
-                self.directory_error.is_none()
-                    && !self.is_record_needless()
-                    && read.eq(scan.iter().map(|(name, content)| (name, Some(content))))
-            }
-            Err(error) => self.directory_error.as_ref() == Some(error),
-        }
-    }
-
     /// Applies the content of the whole directory; returns whether anything changed. A rejected object keeps its last
     /// valid version, and a directory that cannot be read keeps everything.
-    pub fn handle_scan(&mut self, scan: Result<BTreeMap<String, Vec<u8>>, String>) -> bool {
+    pub fn handle_scan(&mut self, scan: Scan) -> bool {
         let before = self.clone();
         let scan = match scan {
             Ok(scan) => scan,
@@ -58,16 +76,38 @@ impl Files {
             }
         };
         self.directory_error = None;
-        self.files.retain(|name, _| scan.contains_key(name));
-        for (name, content) in scan {
-            if self.files.get(&name).is_some_and(|file| file.last_read.as_ref() == Some(&content)) {
-                continue;
-            }
-            let file = self.files.remove(&name).unwrap_or_default().followed_by(&name, content);
-            self.files.insert(name, file);
+
+        for name in before.files.keys().filter(|name| !scan.contains_key(*name)) {
+            self.set(name, None);
         }
+        for (name, content) in scan {
+            let known = before.files.get(&name).map(Arc::as_ref);
+            if known.is_none_or(|file| file.last_read.as_ref() != Some(&content)) {
+                self.set(&name, Some(known.cloned().unwrap_or_default().followed_by(&name, content)));
+            }
+        }
+
         self.is_record_damaged &= !self.is_record_needless();
         *self != before
+    }
+
+    /// Adds, replaces or removes a file.
+    fn set(&mut self, name: &str, file: Option<SourceFile>) {
+        for key in self.files.remove(name).iter().flat_map(|old| old.manifests()).map(Manifest::key) {
+            let mut others = self.objects.remove(&key).unwrap_or_default();
+            others.retain(|it| *it.file != *name);
+            self.objects.extend((!others.is_empty()).then_some((key, others)));
+        }
+
+        let Some(file) = file else { return };
+        let shared_name = Arc::<str>::from(name);
+        for manifest in file.manifests() {
+            // Nearly every object has one definition.
+            let definitions = self.objects.entry(manifest.key()).or_insert_with(|| Vec::with_capacity(1));
+            let position = definitions.partition_point(|it| *it.file <= *name);
+            definitions.insert(position, Definition { file: Arc::clone(&shared_name), manifest: manifest.clone() });
+        }
+        self.files.insert(name.to_owned(), Arc::new(file));
     }
 
     /// Whether a damaged record could tell nothing that the files do not.
@@ -75,15 +115,34 @@ impl Files {
         self.is_record_damaged && self.files.values().all(|file| file.is_history_known)
     }
 
-    /// The objects that the compiler reads.
-    pub(super) fn inventory(&self) -> Inventory {
-        let mut manifests = self.manifests();
-        manifests.extend(self.substitutes());
-        Inventory {
-            lost: self.lost(),
-            allows_all_external_hosts: self.allows_all_external_hosts,
-            ..Inventory::from_manifests(manifests)
-        }
+    /// The version of an object that is in effect. If two files contain it, the first file by name takes precedence.
+    pub(super) fn get(&self, key: &ManifestKey) -> Option<&Manifest> {
+        self.objects.get(key)?.first().map(|it| &it.manifest)
+    }
+
+    /// The number of objects in effect.
+    pub(super) fn count(&self) -> usize {
+        self.objects.len()
+    }
+
+    /// The objects that came, went or changed in some file.
+    pub(super) fn changed_since<'a>(&'a self, before: &'a Self) -> Vec<&'a ManifestKey> {
+        changed_shared_keys(&before.objects, &self.objects)
+    }
+
+    /// Whether the files are valid, and differ from an earlier version in the meshed pods of EndpointSlices at most.
+    pub(super) fn has_only_other_endpoints_than(&self, before: &Self) -> bool {
+        let is_same_slice = |key: &ManifestKey| {
+            before.objects.get(key).zip(self.objects.get(key)).is_some_and(|(old, new)| {
+                old.len() == new.len() && old.iter().zip(new).all(|(old, new)| new.has_only_other_pods_than(old))
+            })
+        };
+
+        self.files.keys().eq(before.files.keys())
+            && changed_shared_keys(&before.files, &self.files).into_iter().all(|name| {
+                [before, self].iter().all(|all| all.files.get(name).is_some_and(|file| file.is_plainly_valid()))
+            })
+            && self.changed_since(before).into_iter().all(is_same_slice)
     }
 
     /// What takes the place of the rejected restrictions that have no valid version in any file.
@@ -92,13 +151,12 @@ impl Files {
             return Vec::new();
         }
 
-        let first_files = self.first_files();
         let mut substitutes: BTreeMap<ManifestKey, Manifest> = BTreeMap::new();
         for (name, file) in &self.files {
             for rejected in &file.never_valid {
                 let Some(Substitute { mut manifest, .. }) = Substitute::of(rejected) else { continue };
                 let key = manifest.key();
-                let defined_in = first_files.get(&key).copied();
+                let defined_in = self.objects.get(&key).and_then(|all| all.first()).map(|it| &*it.file);
                 if defined_in.is_some_and(|other| other != name) {
                     continue;
                 }
@@ -115,17 +173,6 @@ impl Files {
         substitutes.into_values().collect()
     }
 
-    /// The first file in which a version of each object is in effect.
-    fn first_files(&self) -> BTreeMap<ManifestKey, &String> {
-        let mut first = BTreeMap::new();
-        for (name, file) in &self.files {
-            for manifest in file.in_effect.iter().flat_map(|good| &good.manifests) {
-                first.entry(manifest.key()).or_insert(name);
-            }
-        }
-        first
-    }
-
     /// What was in effect, or may have been, and cannot be read.
     pub(super) fn lost(&self) -> Vec<LostObject> {
         let known = self.files.values().flat_map(|file| &file.in_effect).flat_map(|good| good.lost.clone());
@@ -138,10 +185,10 @@ impl Files {
         known.chain(unknown).collect()
     }
 
-    /// All manifests in effect. If two files contain the same object, the first file by name takes precedence.
+    /// All manifests in effect, in the order of the files.
     pub fn manifests(&self) -> Vec<Manifest> {
         let mut seen = BTreeSet::new();
-        let all = self.files.values().filter_map(|file| file.in_effect.as_ref()).flat_map(|good| &good.manifests);
+        let all = self.files.values().flat_map(|file| file.manifests());
         all.filter(|manifest| seen.insert(manifest.key())).cloned().collect()
     }
 
@@ -163,19 +210,20 @@ impl Files {
 
     /// The last good texts, for [`Files::restore`].
     pub fn texts(&self) -> BTreeMap<String, String> {
-        let good = |(name, file): (&String, &SourceFile)| Some((name.clone(), file.in_effect.as_ref()?.text.clone()));
+        let good =
+            |(name, file): (&String, &Arc<SourceFile>)| Some((name.clone(), file.in_effect.as_ref()?.text.clone()));
         self.files.iter().filter_map(good).collect_tree()
     }
 
     /// The files with the hashes of their last good texts: whoever wrote a file can tell whether it is in effect.
     pub(super) fn digests(&self) -> BTreeMap<String, String> {
-        let digest = |(name, text): (String, String)| (name, identity::root_hash(text.as_bytes()));
-        self.texts().into_iter().map(digest).collect_tree()
+        let good = self.files.iter().filter_map(|(name, file)| Some((name, file.in_effect.as_ref()?)));
+        good.map(|(name, good)| (name.clone(), good.digest.clone())).collect_tree()
     }
 
     /// The state of each file.
     pub fn status(&self) -> Vec<FileStatus> {
-        let status = |(name, file): (&String, &SourceFile)| FileStatus {
+        let status = |(name, file): (&String, &Arc<SourceFile>)| FileStatus {
             file: name.clone(),
             objects: file.in_effect.as_ref().map_or(0, |good| good.manifests.len()),
             error: file.error.clone(),

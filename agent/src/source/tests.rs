@@ -2,11 +2,16 @@
 
 use super::file::TOO_LARGE;
 use super::*;
+use crate::state::StateError;
 
 const SERVICE: &str = "apiVersion: v1\nkind: Service\nmetadata: {name: web}\nspec: {ports: [{port: 80}]}\n";
 
-fn scan_of(files: &[(&str, &str)]) -> Result<BTreeMap<String, Vec<u8>>, String> {
-    Ok(files.iter().map(|(name, text)| ((*name).to_owned(), text.as_bytes().to_vec())).collect())
+pub(crate) fn scan_of(files: &[(&str, &str)]) -> Scan {
+    Ok(files.iter().map(|(name, text)| ((*name).to_owned(), Arc::new(text.as_bytes().to_vec()))).collect())
+}
+
+fn scan(directory: &Path) -> Scan {
+    Scanner::new(directory.to_owned()).scan()
 }
 
 #[test]
@@ -64,7 +69,7 @@ fn a_new_backend_tls_policy_in_a_bad_file_closes_its_backend() {
 /// The objects in effect; a substitute has a star.
 fn in_effect(files: &Files) -> Vec<String> {
     let name = |it: &Manifest| format!("{}{}", it.key().name, if config::is_substitute(it) { "*" } else { "" });
-    files.inventory().manifests.iter().map(name).collect()
+    [files.manifests(), files.substitutes()].iter().flatten().map(name).collect()
 }
 
 #[test]
@@ -160,7 +165,7 @@ fn a_chart_in_utf16_is_read_and_stays_when_the_file_grows_too_large() {
     let text = format!("\u{feff}apiVersion: apps/v1\nkind: Deployment\n---\n{SERVICE}");
     let mut files = Files::default();
     for content in [text.encode_utf16().flat_map(u16::to_le_bytes).collect(), TOO_LARGE.to_vec()] {
-        files.handle_scan(Ok([("a.yaml".to_owned(), content)].into()));
+        files.handle_scan(Ok([("a.yaml".to_owned(), Arc::new(content))].into()));
         assert_eq!(files.manifests().len(), 1);
     }
     assert!(files.status()[0].error.as_ref().is_some_and(|error| error.contains("16 MiB")));
@@ -172,6 +177,28 @@ fn of_an_object_in_two_files_the_first_counts() {
     files.handle_scan(scan_of(&[("a.yaml", SERVICE), ("b.yaml", SERVICE)]));
     assert_eq!(files.manifests().len(), 1);
     assert_eq!(files.duplicates(), ["Service default/web in b.yaml is ignored: it is already defined in a.yaml"]);
+}
+
+#[test]
+fn content_that_follows_the_files_is_that_of_the_last_files() {
+    let domain = "east.demo".parse().expect("valid");
+    let other_port = SERVICE.replace("80", "81");
+    let valid = UNREADABLE.replace("later: 1, other: 2", "");
+    let mut files = Files::default();
+    let mut content = Content::of(&files, &domain);
+    for step in [
+        &[("b.yaml", SERVICE), ("c.yaml", UNREADABLE)][..],
+        &[("a.yaml", &other_port), ("b.yaml", SERVICE), ("c.yaml", UNREADABLE)],
+        &[("b.yaml", SERVICE), ("c.yaml", UNREADABLE), ("d.yaml", &valid)],
+        &[("c.yaml", UNREADABLE)],
+        &[],
+    ] {
+        files.handle_scan(scan_of(step));
+        content = content.updated(&files, &domain).expect("news");
+
+        let all = config::Inventory::from_manifests([files.manifests(), files.substitutes()].concat());
+        assert_eq!(*content.inventory, all.into(), "{step:?}");
+    }
 }
 
 #[test]
@@ -229,13 +256,13 @@ fn of_a_stored_text_that_is_refused_now_the_rest_stays_until_the_file_is_mended(
         for content in [text.as_str(), "kind: Nonsense"] {
             files.handle_scan(scan_of(&[("a.yaml", content)]));
             files = Files::restore(files.texts());
-            let inventory = files.inventory();
+            let inventory = Content::of(&files, &"east.demo".parse().expect("valid")).inventory;
             let lost: Vec<_> = inventory.lost.iter().flat_map(|lost| &lost.object).map(ToString::to_string).collect();
             assert_eq!(lost, ["AuthorizationPolicy default/a"]);
             assert_eq!(inventory.manifests.iter().filter(|it| !config::is_substitute(it)).count(), 1);
         }
         files.handle_scan(scan_of(decision));
-        assert_eq!(files.inventory().lost, []);
+        assert_eq!(files.lost(), []);
     }
 }
 
@@ -243,8 +270,7 @@ fn of_a_stored_text_that_is_refused_now_the_rest_stays_until_the_file_is_mended(
 fn a_damaged_record_stays_until_every_file_is_read() {
     let directory = tempfile::tempdir().expect("directory");
     let (manifests, record) = (directory.path().join("manifests"), directory.path().join("manifests.json"));
-    let lost_at_start =
-        || poll(&manifests, &record, &restore(&record).expect("it starts")).expect("news").inventory().lost.len();
+    let lost_at_start = || read_at_start(&manifests, &record, restore(&record).expect("it starts")).lost().len();
     std::fs::write(&record, r#"{"a.yaml": "apiV"#).expect("written");
     assert_eq!(lost_at_start(), 1, "the directory is missing");
     std::fs::create_dir(&manifests).expect("made");

@@ -1,5 +1,6 @@
 //! The agent's own identity: issued by its own CA, replaced at half of its life and with the CA.
 
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
@@ -12,8 +13,8 @@ use crate::trust::authority::{Authority, LiveAuthority};
 
 /// The system account of agents.
 pub(crate) const ACCOUNT: &str = "agent";
-/// Certificates end by the wall clock, which may jump, so it is read this often.
-const CLOCK_CHECK_INTERVAL: Duration = Duration::from_millis(500);
+/// The shortest time between two renewals, or attempts at one.
+const MIN_PAUSE: Duration = Duration::from_millis(500);
 
 /// The agent's SVID and its cluster's bundle, kept current until `stop`.
 pub(crate) fn credentials(
@@ -49,15 +50,19 @@ pub(crate) async fn renew(
 ) {
     let mut has_failed = false;
     loop {
-        let is_due = tokio::select! {
-            Ok(()) = authority.changed() => true,
-            () = tokio::time::sleep(CLOCK_CHECK_INTERVAL) => {
-                has_failed || svid.borrow().as_ref().is_none_or(|svid| is_old(svid, SystemTime::now()))
+        let fresh = svid.borrow().as_deref().filter(|_| !has_failed).map(fresh_time);
+        let is_due = async {
+            // An SVID that ends with its CA can be old from the start, so there is always a pause.
+            tokio::time::sleep(MIN_PAUSE).await;
+            if let Some(fresh) = fresh {
+                identity::wait_until_outside(fresh).await;
             }
         };
-        if !is_due {
-            continue;
+        tokio::select! {
+            Ok(()) = authority.changed() => {}
+            () = is_due => {}
         }
+
         let issued = issue(&authority.borrow().ca);
         if let (Err(error), false) = (&issued, has_failed) {
             tracing::error!(error = error as &dyn std::error::Error, "failed to renew a certificate of the agent");
@@ -66,9 +71,9 @@ pub(crate) async fn renew(
     }
 }
 
-/// Whether half of its life is over, or the clock went back to before its beginning.
-fn is_old(svid: &Svid, now: SystemTime) -> bool {
+/// The time in which an SVID needs no renewal: from its beginning to half of its life.
+fn fresh_time(svid: &Svid) -> Range<SystemTime> {
     let issued_at = svid.not_before() + NOT_BEFORE_ALLOWANCE;
     let life = svid.not_after().duration_since(issued_at).unwrap_or_default();
-    !(svid.not_before()..issued_at + life / 2).contains(&now)
+    svid.not_before()..issued_at + life / 2
 }

@@ -2,12 +2,12 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
 use admin_api::agent::ServedRevocations;
 use discovery::Kind;
 use discovery::server::Snapshot;
 use discovery::types::REVOCATIONS_NAME;
+use file_changes::FileChanges;
 use identity::files::FileError;
 use identity::revocation_list::{DIRECTORY, RevocationList, SECRET};
 use identity::{Credentials, TrustBundles};
@@ -18,9 +18,6 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use crate::trust::peer_trust::PeerTrust;
-
-/// Part of the time that a revocation takes.
-const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Why it is unknown who is revoked. An agent does not start so: it would let them in again.
 #[derive(Debug, thiserror::Error)]
@@ -69,11 +66,16 @@ fn begin(list: RevocationList, place: &Path, trust: &watch::Sender<Arc<PeerTrust
 }
 
 async fn follow(data_dir: PathBuf, trust: watch::Sender<Arc<PeerTrust>>) {
+    let mut changes = FileChanges::of([data_dir.join(DIRECTORY)]);
     let mut was_readable = true;
     loop {
-        tokio::time::sleep(POLL_INTERVAL).await;
+        changes.next().await;
         let data_dir = data_dir.clone();
         let Ok(read) = tokio::task::spawn_blocking(move || RevocationList::read(&data_dir)).await else { return };
+        if !read.as_ref().is_ok_and(|list| list.damaged.is_empty()) {
+            changes.retry();
+        }
+
         let is_news = std::mem::replace(&mut was_readable, read.is_ok());
         match read {
             Ok(list) => _ = trust.send_if_modified(|trust| update(trust, list)),

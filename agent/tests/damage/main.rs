@@ -54,7 +54,7 @@ fn run<T: std::fmt::Debug>(cases: u32, strategy: impl Strategy<Value = T>, test:
 /// Lets the source read the cluster, and these documents in one file.
 fn read(mut files: Files, documents: &[String]) -> Files {
     let texts = [("cluster.yaml", decisions::cluster()), ("restrictions.yaml", documents.join("\n---\n"))];
-    files.handle_scan(Ok(texts.map(|(name, text)| (name.to_owned(), text.into_bytes())).into()));
+    files.handle_scan(Ok(texts.map(|(name, text)| (name.to_owned(), text.into_bytes().into())).into()));
     files
 }
 

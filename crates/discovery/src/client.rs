@@ -159,7 +159,8 @@ impl Client {
         let issuer = issue::Issuer::new(config.credential.clone(), bundles_rx, svid_tx, metrics.clone(), config.dialer);
         let missed_rotation = Arc::clone(&issuer.missed_rotation);
         telemetry::spawn(issuer.run(shutdown.clone()));
-        telemetry::spawn(cache.run(saved_rx, shutdown.clone()));
+        let (channel_tx, channel) = watch::channel(None);
+        telemetry::spawn(cache.run(saved_rx, channel.clone(), shutdown.clone()));
         telemetry::spawn(unsubscribe_idle(Arc::clone(&shared), shutdown.clone()));
         let limiter = if config.role == Role::Dns { RateLimiter::default() } else { RateLimiter::new(registry) };
         let tokens = rate_limits::TokenClient {
@@ -171,7 +172,6 @@ impl Client {
             dialer: config.dialer,
         };
         telemetry::spawn(shutdown.clone().run_until_cancelled_owned(tokens.run(view.clone())));
-        let (channel_tx, channel) = watch::channel(None);
         let follower = stream::StreamTask {
             channel: channel_tx,
             session,

@@ -63,6 +63,12 @@ impl Directory {
         self.0.join(SETTINGS).try_exists().unwrap_or(true)
     }
 
+    /// The files that [`Self::load`] reads.
+    #[cfg(target_os = "linux")]
+    pub(crate) fn loaded_files(&self) -> [PathBuf; 2] {
+        [MemberFile::path(&self.agent()), self.0.join(SETTINGS)]
+    }
+
     /// The membership and the settings.
     pub fn load(&self) -> Result<(MemberFile, Settings)> {
         if !self.has_joined() {

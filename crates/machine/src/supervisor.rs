@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 use backoff::Backoff;
+use file_changes::FileChanges;
 use hint::Hint;
 use hub_client::MemberFile;
 use identity::bootstrap::{Registration, register_with_agent, unregister};
@@ -20,6 +21,7 @@ use crate::directory::Directory;
 use crate::plan::{self, AGENT_HOST, CA_PORT, DISCOVERY_PORT, Process};
 use crate::settings::Settings;
 
+/// How often the supervisor looks while a process waits for its start or its end, or the settings are not applied.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Proxies drain for 5 s.
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
@@ -39,6 +41,8 @@ pub async fn supervise(
     let _lock = lock(directory).await?;
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;
+    let mut child_exits = signal(SignalKind::child())?;
+    let mut files = FileChanges::of(directory.loaded_files().into_iter().chain([directory.generated_manifests()]));
     let mut supervisor = Supervisor { directory, member, settings, command_for, report, slots: BTreeMap::new() };
     report(&format!(
         "{} is running; use `hubctl machine export`, `import` and `status` in another shell",
@@ -51,10 +55,14 @@ pub async fn supervise(
         error.as_deref().filter(|_| error != last_error).inspect(|error| report(error));
         last_error = error;
         supervisor.reconcile(plan::processes(directory, &supervisor.member, &supervisor.settings));
+
+        let is_settled = last_error.is_none() && supervisor.slots.values().all(Slot::is_running);
         tokio::select! {
             _ = terminate.recv() => break,
             _ = interrupt.recv() => break,
-            () = sleep(POLL_INTERVAL) => {}
+            _ = child_exits.recv() => {}
+            () = files.next() => {}
+            () = sleep(POLL_INTERVAL), if !is_settled => {}
         }
     }
     while supervisor.slots.values_mut().map(Slot::stop).filter(|has_ended| !has_ended).count() > 0 {
@@ -104,6 +112,10 @@ struct Slot {
 impl Slot {
     fn new(process: Process) -> Self {
         Self { process, child: None, start_at: Instant::now(), backoff: RESTART_BACKOFF, stopping_since: None }
+    }
+
+    fn is_running(&self) -> bool {
+        self.child.is_some() && self.stopping_since.is_none()
     }
 
     /// Takes the next step to end the process, and returns whether it has ended.

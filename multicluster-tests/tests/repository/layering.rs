@@ -132,7 +132,7 @@ fn heavy_dependencies_stay_where_the_design_puts_them() {
 #[test]
 fn libraries_point_down_only() {
     // What each shared library may use of this workspace; binaries may use any library.
-    let below: [(&str, &[&str]); 33] = [
+    let below: [(&str, &[&str]); 34] = [
         ("isthmus-mesh", &[]),
         ("isthmus-text-file", &[]),
         ("isthmus-pem-blocks", &["isthmus-text-file"]),
@@ -156,6 +156,7 @@ fn libraries_point_down_only() {
         ("isthmus-apiserver", &[]),
         ("isthmus-backoff", &[]),
         ("isthmus-dns-exchange", &[]),
+        ("isthmus-file-changes", &[]),
         ("isthmus-hint", &[]),
         ("isthmus-http-proxy", &[]),
         ("isthmus-http1-client", &[]),

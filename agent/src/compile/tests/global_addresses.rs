@@ -72,7 +72,7 @@ fn an_importer_keeps_the_earlier_address_and_accepts_only_positions_in_the_expor
         fixture.import("west", vec![export]);
 
         let pod_ranges = BTreeMap::from([("west".parse().unwrap(), range(3))]);
-        let pods = assign_numbers(&BTreeMap::new(), &fixture.accepted, &pod_ranges);
+        let pods = assign_numbers(&Default::default(), &fixture.accepted, &pod_ranges);
         Compiler::new(Sources { pods, pod_ranges, ..fixture.sources() }, &mut allocate).snapshot
     };
     let chosen = PodNumber::preferred(&"west".parse().unwrap(), &"default/db".parse().unwrap(), "db-0").addresses();

@@ -161,7 +161,8 @@ impl Cluster {
             Change::Object(index) => self.objects[index] ^= true,
             Change::Export(index, healthy) => {
                 let member = Arc::make_mut(self.sources.accepted.members.values_mut().next().unwrap());
-                let fact = member.exports.values_mut().nth(index).unwrap();
+                let name = member.exports.keys().nth(index).unwrap().clone();
+                let fact = Arc::make_mut(&mut member.exports[&name]);
                 let group = api::trust::Group { service_account: "a".into(), meshed: true, ..Default::default() };
                 let pod = api::trust::Pod { name: "far".into(), ..Default::default() };
                 fact.present = healthy.is_some();
@@ -176,7 +177,8 @@ impl Cluster {
                 );
             }
             Change::Address(last) => {
-                set(&mut self.sources.addresses, remote, last.map(|last| vec![[243, 0, 0, last].into()]))
+                let addresses = last.map(|last| vec![[243, 0, 0, last].into()]);
+                self.sources.addresses = self.sources.addresses.alter(|_| addresses, remote);
             }
             Change::Drain(share) => set(&mut self.sources.shares, west, Some(share)),
             Change::FirstListener(port) => self.first_listener = port,

@@ -33,10 +33,10 @@ fn a_pod_keeps_the_port_of_a_service_that_it_left_for_a_short_time() {
     let (mut leaving, start) = (LeavingPods::default(), Instant::now());
     assert!(is_open(&mut leaving, MANIFESTS, start));
     for (now, is_kept) in [(start, true), (start + KEPT_FOR / 2, true), (start + KEPT_FOR, false)] {
-        assert_eq!(leaving.is_due(now), !is_kept);
+        assert_eq!(leaving.next_due().is_some_and(|due| due <= now), !is_kept);
         assert_eq!(is_open(&mut leaving, &left(), now), is_kept);
     }
-    assert!(!leaving.is_due(start + KEPT_FOR * 2));
+    assert_eq!(leaving.next_due(), None);
 }
 
 #[test]

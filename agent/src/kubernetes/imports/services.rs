@@ -6,17 +6,18 @@ use std::sync::Arc;
 use discovery::Kind;
 use discovery::server::Snapshot;
 use imbl::OrdMap;
+use imbl::ordset::DiffItem;
 use mesh::CollectTree as _;
 use mesh::model::{
     ClusterExport, ClusterName, HostEntry, HostPod, HostPort, LocalGateway, MergedExport, SYSTEM_NAMESPACE, Service,
-    changed_keys, changed_shared_keys, merge_exports,
+    changed_shared_keys, merge_exports,
 };
 use prost::Message;
 
 use super::backend::{Backend, Pods};
-use super::outdated::Outdated;
 use crate::exports::signed_exports::SignedExports;
 use crate::facts::RemoteFacts;
+use crate::outdated::Outdated;
 
 /// A service of the clusterset.
 #[derive(Debug, Clone, PartialEq)]
@@ -70,17 +71,14 @@ impl ClustersetSources {
             changed_shared_keys(old, new)
         });
         let changed = changed.filter(|name| new.shared_services.contains(*name));
-        outdated.extend(
-            changed.chain(old.shared_services.symmetric_difference(&new.shared_services)).map(|it| it.parse().ok()),
-        );
-        outdated.extend(self.own_exports.changed_since(&before.own_exports).into_iter().cloned().map(Some));
-        // The services of a member that has gone differ in the snapshot.
-        for (cluster, member) in &self.facts.accepted.members {
-            let earlier = before.facts.accepted.members.get(cluster).map(|it| &it.exports);
-            let changed =
-                earlier.map_or_else(|| member.exports.keys().collect(), |it| changed_keys(it, &member.exports));
-            outdated.extend(changed.into_iter().cloned().map(Some));
-        }
+        let came_or_went = old.shared_services.diff(&new.shared_services).map(|item| match item {
+            DiffItem::Add(name) | DiffItem::Remove(name) => name,
+        });
+        outdated.extend(changed.chain(came_or_went).map(|it| it.parse().ok()));
+
+        let own = self.own_exports.exports().changed_since(before.own_exports.exports());
+        let of_others = self.facts.accepted.changed_exports(&before.facts.accepted);
+        outdated.extend(own.into_iter().chain(of_others).cloned().map(Some));
     }
 
     /// The clusterset, with only the outdated services.
@@ -101,7 +99,7 @@ impl ClustersetSources {
 
             let of = |cluster: &ClusterName| accepted.members.get(cluster)?.exports.get(&service.name);
             let imported = service.imports.keys().filter_map(of).map(|fact| &fact.value);
-            let exported = service.export.as_ref().and_then(|_| own_exports.export(&service.name));
+            let exported = service.export.as_ref().and_then(|_| own_exports.exports().get(&service.name));
             let exports = imported.chain(exported).filter_map(|export| ClusterExport::try_from(export).ok());
             let exports: Vec<ClusterExport> = exports.collect();
             let clusters = exports.iter().map(|export| export.cluster.clone()).collect_tree();

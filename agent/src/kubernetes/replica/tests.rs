@@ -70,7 +70,7 @@ impl Agent {
             cluster: "east".parse().expect("valid"),
             authority: watch::channel(Arc::new(crate::trust::authority::Authority::new(Arc::clone(ca)))).1,
             content: content.subscribe(),
-            configs: watch::channel(Arc::default()).1,
+            configs: watch::channel(Default::default()).1,
             group_labels: BTreeSet::new(),
             mirror: self.mirror.subscribe(),
             client: watch::channel(None).1,
@@ -114,8 +114,13 @@ async fn a_follower_serves_what_the_leader_accepted_and_goes_on_from_there() {
     reached(&mut followed, |facts| facts.configures_like(&accepted)).await;
 
     // Only the follower hears of another export, and of replayed gateways.
-    let news =
-        hub.resources.values().cloned().chain(west.exports(1)).chain([west.gateways(4, "127.6.6.6:1")]).collect();
+    let news = hub
+        .resources
+        .values()
+        .map(|it| (**it).clone())
+        .chain(west.exports(1))
+        .chain([west.gateways(4, "127.6.6.6:1")])
+        .collect();
     follower.mirror.send_replace(Some(Arc::new(mirror(11, news))));
     assert!(reached(&mut followed, |facts| facts.refused.len() == 1).await.configures_like(&accepted));
 

@@ -1,9 +1,7 @@
 //! Which conditions objects should have, and which of them to write: a pure function.
 
-use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::trust::Export;
 use config::analyze::codes;
 use config::resolve::lost::Losses;
 use config::{Configuration, Finding, FindingSet, LocalCluster, LostObject};
@@ -12,7 +10,7 @@ use federation_crds::{Kind, Manifest, ManifestKey};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use k8s_openapi::jiff::Timestamp;
 use mesh::CollectTree as _;
-use mesh::model::{ServiceName, changed_keys};
+use mesh::model::{ServiceName, changed_keys, changed_shared_keys};
 
 use super::conditions::{StatusEvent, dated, events};
 use super::in_force::InForce;
@@ -88,13 +86,22 @@ pub(crate) fn outdated(inputs: &Inputs<'_>, before: Option<&Inputs<'_>>) -> BTre
     let findings = inputs.in_force.findings.changed_since(&before.in_force.findings);
     let findings = findings.chain(inputs.analysis.findings.changed_since(&before.analysis.findings));
     keys.extend(findings.filter_map(|finding| config::key_of(&finding.object)));
-    if !std::ptr::eq(inputs.signed_exports, before.signed_exports)
-        || !std::ptr::eq(inputs.accepted, before.accepted)
-        || inputs.local.invalid_exports != before.local.invalid_exports
-        || inputs.local.exported_hosts != before.local.exported_hosts
-    {
+
+    if inputs.has_pod_range != before.has_pod_range {
         keys.extend(manifests.of_kind(Kind::ServiceExport).map(Manifest::key));
     }
+    let exports = [
+        inputs.signed_exports.exports().changed_since(before.signed_exports.exports()),
+        changed_keys(&before.signed_exports.refused.reasons, &inputs.signed_exports.refused.reasons),
+        Vec::from_iter(inputs.accepted.changed_exports(before.accepted)),
+        changed_keys(&before.local.invalid_exports, &inputs.local.invalid_exports),
+        changed_shared_keys(&before.local.exported_hosts, &inputs.local.exported_hosts),
+    ];
+    keys.extend(exports.into_iter().flatten().map(|name| ManifestKey {
+        kind: Kind::ServiceExport,
+        namespace: name.namespace().to_string(),
+        name: name.name().to_owned(),
+    }));
     keys
 }
 
@@ -105,7 +112,6 @@ pub(crate) fn plan(
     known: &BTreeMap<ManifestKey, Vec<Condition>>,
     now: Timestamp,
 ) -> Vec<StatusChange> {
-    let exports = LazyCell::new(|| inputs.signed_exports.exports());
     let losses = Losses::new(&inputs.in_force.inventory, inputs.local);
 
     let change = |key: ManifestKey| {
@@ -121,7 +127,7 @@ pub(crate) fn plan(
         let states = match (inputs.refused.get(&key), key.kind.descriptor().status) {
             (Some(why), StatusShape::Export) => vec![ConditionState::new("Valid", false, "Invalid", why)],
             (Some(why), _) => vec![ConditionState::new("Programmed", false, "Invalid", why)],
-            (None, StatusShape::Export) => export_states(inputs, &exports, &key),
+            (None, StatusShape::Export) => export_states(inputs, &key),
             (None, _) => {
                 let revision = format!("since revision {}", inputs.in_force.revision);
                 let object = config::reference_of(key.clone());
@@ -183,17 +189,13 @@ fn keep_revision(conditions: &mut [Condition], previous: &[Condition]) {
     }
 }
 
-fn export_states(
-    inputs: &Inputs<'_>,
-    exports: &BTreeMap<ServiceName, Export>,
-    key: &ManifestKey,
-) -> Vec<ConditionState> {
+fn export_states(inputs: &Inputs<'_>, key: &ManifestKey) -> Vec<ConditionState> {
     let name = format!("{}/{}", key.namespace, key.name).parse::<ServiceName>().ok();
     if let Some(why) = name.as_ref().and_then(|name| inputs.local.invalid_exports.get(name)) {
         return invalid(*why);
     }
     let refused = name.as_ref().and_then(|name| inputs.signed_exports.refused.reasons.get(name));
-    match name.and_then(|name| exports.get_key_value(&name)) {
+    match name.as_ref().and_then(|name| Some((name, inputs.signed_exports.exports().get(name)?))) {
         Some((name, export)) => {
             let mut states =
                 conditions(inputs.signed_exports, name, export, inputs.accepted, inputs.local, inputs.has_pod_range);

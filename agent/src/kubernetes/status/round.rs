@@ -54,7 +54,7 @@ impl Round {
         self.in_force.findings != last.in_force.findings
             || self.analysis.findings != last.analysis.findings
             || self.objects.refused != last.objects.refused
-            || !Arc::ptr_eq(&self.facts, &last.facts)
+            || self.facts.refused != last.facts.refused
     }
 
     pub(super) fn warnings(&self) -> BTreeSet<Warning> {

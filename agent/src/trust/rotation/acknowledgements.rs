@@ -54,8 +54,8 @@ pub(super) fn operations(
     now: SystemTime,
 ) -> Result<Vec<Operation>, IssueError> {
     let wanted: BTreeSet<String> = rotating.keys().map(key_name).collect_tree();
-    let over =
-        own.of_kind(Kind::Export).filter(|(key, _)| is_acknowledgement(&key.name) && !wanted.contains(&key.name));
+    let of_system = own.mirror.of_cluster(Kind::Export, own.cluster, SYSTEM_NAMESPACE);
+    let over = of_system.filter(|(key, _)| is_acknowledgement(&key.name) && !wanted.contains(&key.name));
     let mut operations: Vec<_> =
         over.map(|(key, _)| Operation { operation: Some(operation::Operation::Delete(key.clone())) }).collect();
     for (to, &serial) in delivered {

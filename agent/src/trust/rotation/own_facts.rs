@@ -20,9 +20,7 @@ pub(super) struct OwnFacts<'a> {
 
 impl<'a> OwnFacts<'a> {
     pub(super) fn of_kind(self, kind: Kind) -> impl Iterator<Item = (&'a Key, &'a Resource)> {
-        let from = self.mirror.resources.range((kind.into(), self.cluster.to_string(), String::new())..);
-        let from = from.filter_map(|(_, resource)| Some((resource.key.as_ref()?, resource)));
-        from.take_while(move |(key, _)| key.kind() == kind && key.cluster == self.cluster.as_str())
+        self.mirror.of_cluster(kind, self.cluster, "")
     }
 
     /// The bundle, if the CA that issues has signed it: the hub must not choose the serial.

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use file_changes::FileChanges;
 use hub_client::ca_rotation::{REQUEST_FILE, Request, STATUS_FILE, Status};
 use identity::{ClusterCa, ProvidedCa, versioned};
 
@@ -15,11 +16,26 @@ pub(super) type Failure = Box<dyn std::error::Error + Send + Sync>;
 
 /// Storage for CA state: the data directory, or Kubernetes objects.
 pub(crate) struct Site {
-    pub(crate) data_dir: PathBuf,
-    pub(crate) kubernetes: Option<TrustObjects>,
+    pub(super) data_dir: PathBuf,
+    kubernetes: Option<TrustObjects>,
+    /// The files of the request and of the provided CA.
+    files: FileChanges,
 }
 
 impl Site {
+    pub(crate) fn new(data_dir: PathBuf, kubernetes: Option<TrustObjects>) -> Self {
+        let files = FileChanges::of([REQUEST_FILE, ProvidedCa::NAME].map(|name| data_dir.join(name)));
+        Self { data_dir, kubernetes, files }
+    }
+
+    /// Resolves when the request or the provided CA may have changed.
+    pub(super) async fn changed(&mut self) {
+        match &mut self.kubernetes {
+            Some(objects) => objects.changed().await,
+            None => self.files.next().await,
+        }
+    }
+
     pub(super) async fn request(&self) -> Result<Option<Request>, Failure> {
         if let Some(objects) = &self.kubernetes {
             return Ok(objects.request().map(|text| versioned::decode(text.as_bytes())).transpose()?);

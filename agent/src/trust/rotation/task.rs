@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
-use api::hub::TransactRequest;
+use api::hub::{Kind, TransactRequest};
 use discovery::server::{ConnectedClients, Snapshot};
 use hub_client::HubClient;
 use hub_client::ca_rotation::{Blocker, Phase, Status};
@@ -27,9 +27,12 @@ use crate::leadership::Leadership;
 use crate::trust::authority::step::{self, Observed, Step};
 use crate::trust::authority::{Authority, store};
 use crate::trust::peer_trust::PeerTrust;
+use crate::work::next_tick;
 
 /// The pause between rounds.
 const INTERVAL: Duration = Duration::from_millis(500);
+/// The longest pause while nothing is to be done. A CA comes close to its end without any event.
+const IDLE_INTERVAL: Duration = Duration::from_secs(60);
 
 /// What the task reads and writes.
 pub(crate) struct Rotator {
@@ -70,29 +73,63 @@ struct Round {
     reports: Reports,
 }
 
+/// What a round has left.
+enum Outcome {
+    /// A cluster rotates, or the round has changed something, or the CA has a problem.
+    Busy,
+    /// Nothing is to be done until an input changes. It has the mirror that the round has seen.
+    Idle(Arc<HubMirror>),
+}
+
 impl Rotator {
     /// Runs for ever. The agent has been serving proxies since `serving_since`.
     pub(crate) async fn run(mut self, serving_since: Instant) {
         let mut proxies = Proxies::new(self.cluster.clone(), serving_since);
         let (mut cache, mut backoff) = (Cache::default(), BACKOFF);
         loop {
-            if let Err(error) = self.round(&mut proxies, &mut cache).await {
-                tracing::warn!(error = &*error as &dyn std::error::Error, "the cluster's CA is not in sync");
-                wait_for_retry(&mut backoff).await;
-            } else {
-                backoff.reset();
-                tokio::time::sleep(INTERVAL).await;
+            let outcome = match self.round(&mut proxies, &mut cache).await {
+                Ok(outcome) => outcome,
+                Err(error) => {
+                    tracing::warn!(error = &*error as &dyn std::error::Error, "the cluster's CA is not in sync");
+                    wait_for_retry(&mut backoff).await;
+                    continue;
+                }
+            };
+
+            backoff.reset();
+            tokio::time::sleep(INTERVAL).await;
+            if let Outcome::Idle(seen) = outcome {
+                self.wait_for_news(&seen).await;
             }
         }
     }
 
-    async fn round(&mut self, proxies: &mut Proxies, cache: &mut Cache) -> Result<(), Failure> {
+    /// Resolves when an idle task may have something to do.
+    async fn wait_for_news(&mut self, seen: &HubMirror) {
+        let has_other_bundle = |mirror: &Option<Arc<HubMirror>>| {
+            mirror.as_ref().is_some_and(|mirror| {
+                let [old, new] = [seen, mirror].map(|it| it.get(Kind::Bundle, &self.cluster, ""));
+                old != new || mirror.history_id != seen.history_id
+            })
+        };
+
+        tokio::select! {
+            () = next_tick(IDLE_INTERVAL) => {}
+            () = self.site.changed() => {}
+            () = self.leadership.changed() => {}
+            Ok(()) = self.client.changed() => {}
+            true = async { self.mirror.wait_for(has_other_bundle).await.is_ok() } => {}
+            true = async { self.facts.wait_for(|facts| !rotating(&facts.accepted).is_empty()).await.is_ok() } => {}
+        }
+    }
+
+    async fn round(&mut self, proxies: &mut Proxies, cache: &mut Cache) -> Result<Outcome, Failure> {
         let leads = self.leadership.leads();
         self.reload().await?;
         let round = self.gather(proxies).await?;
         if !leads {
             *cache = Cache::default();
-            return Ok(());
+            return Ok(round.outcome(false));
         }
         let ca = &round.authority.ca;
         if !ca.handovers().is_empty() && cache.stored_ca != ca.fingerprint() {
@@ -111,11 +148,13 @@ impl Rotator {
             svid_ttl: self.svid_ttl,
         };
         if let Some(step) = step::decide(&round.authority, &observed) {
-            return self.take(step, &round).await;
+            return self.take(step, &round).await.map(|()| Outcome::Busy);
         }
         let own = status::of(&self.cluster, &round.authority, observed.blockers);
+        let has_problem = problem.is_some();
         self.show(Status { problem, unacknowledged: round.unacknowledged(), ..own }, cache).await?;
-        self.publish(&round).await
+        let has_written = self.publish(&round).await?;
+        Ok(round.outcome(has_problem || has_written))
     }
 
     /// Takes over what another agent of the cluster has stored. News count as read only once they are.
@@ -134,9 +173,7 @@ impl Rotator {
         let (authority, facts) = (Arc::clone(&self.authority.borrow()), Arc::clone(&self.facts.borrow()));
         self.metrics.observe(&authority, SystemTime::now());
         let peers = self.trust.borrow().without_revoked(&facts.accepted);
-        let others = peers.members.iter().filter(|(_, it)| it.bundle.present && it.trust.roots().len() > 1);
-        let rotating: Rotating =
-            others.map(|(cluster, member)| (cluster.clone(), member.trust.serial())).collect_tree();
+        let rotating = rotating(&peers);
         let mut all = rotating.clone();
         all.extend(authority.phase().map(|_| (self.cluster.clone(), authority.serial)));
         let mut reports = Reports::default();
@@ -200,16 +237,18 @@ impl Rotator {
         Ok(())
     }
 
-    /// Writes the bundle and the acknowledgements, singly, so that one rejection holds up no other.
-    async fn publish(&self, round: &Round) -> Result<(), Failure> {
-        let Some(client) = self.client.borrow().clone().filter(|_| round.mirror.revision > 0) else { return Ok(()) };
+    /// Writes the bundle and the acknowledgements, singly, so that one rejection holds up no other. Returns whether
+    /// there was anything to write.
+    async fn publish(&self, round: &Round) -> Result<bool, Failure> {
+        let Some(client) = self.client.borrow().clone().filter(|_| round.mirror.revision > 0) else { return Ok(false) };
         let (own, authority) = (self.own_facts(round), &round.authority);
         let mut delivered = round.rotating.clone();
         delivered.retain(|cluster, serial| round.reports.blockers(cluster, *serial).is_empty());
         let acknowledgements =
             acknowledgements::operations(own, &authority.ca, &round.rotating, &delivered, round.now)?;
-        let mut refused = Ok(());
-        for operation in own.bundle_operation(authority)?.into_iter().chain(acknowledgements) {
+        let operations = Vec::from_iter(own.bundle_operation(authority)?.into_iter().chain(acknowledgements));
+        let mut refused = Ok(!operations.is_empty());
+        for operation in operations {
             let request_id = format!("{:032x}", rand::random::<u128>());
             match client
                 .transact(TransactRequest { request_id, compare: Vec::new(), operations: vec![operation] })
@@ -228,7 +267,18 @@ impl Rotator {
     }
 }
 
+/// The members that have two roots.
+fn rotating(peers: &AcceptedFacts) -> Rotating {
+    let members = peers.members.iter().filter(|(_, it)| it.bundle.present && it.trust.roots().len() > 1);
+    members.map(|(cluster, member)| (cluster.clone(), member.trust.serial())).collect_tree()
+}
+
 impl Round {
+    fn outcome(self, has_work: bool) -> Outcome {
+        let is_busy = has_work || self.authority.phase().is_some() || !self.rotating.is_empty();
+        if is_busy { Outcome::Busy } else { Outcome::Idle(self.mirror) }
+    }
+
     fn unacknowledged(&self) -> BTreeMap<ClusterName, Vec<Blocker>> {
         let all =
             self.rotating.iter().map(|(cluster, serial)| (cluster.clone(), self.reports.blockers(cluster, *serial)));

@@ -1,5 +1,8 @@
 //! The last-good cache on disk: the responses that restore the state of the client.
 //!
+//! **Guarantee:** a change is written within a second. Only new endpoints and counts of pods wait for up to 30 seconds, and
+//! only while the agent is connected.
+//!
 //! A file of length-delimited `DeltaDiscoveryResponse`s. The first one is a header: its `nonce` is the time of writing
 //! (Unix milliseconds), its `type_url` names the node, so that another workload's cache is not used.
 
@@ -11,15 +14,20 @@ use api::discovery::Mesh;
 use api::xds::DeltaDiscoveryResponse;
 use prost::Message;
 use tokio::sync::watch;
+use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
 use super::buffer;
+use super::reports::CurrentChannel;
 use super::session::{ExportedState, Session};
 use crate::kind::Kind;
 use crate::types::NodeId;
 
 /// Minimum time between two writes of the cache.
 const MIN_WRITE_INTERVAL: Duration = Duration::from_secs(1);
+/// How long new endpoints wait to be written, for each resource of the cache.
+const ENDPOINTS_DELAY_PER_RESOURCE: Duration = Duration::from_millis(10);
+const ENDPOINTS_DELAY_MAX: Duration = Duration::from_secs(30);
 const FILE: &str = "discovery.cache";
 
 /// What the session exports for the cache.
@@ -53,10 +61,36 @@ impl Cache {
     }
 
     /// Writes what is published, coalesced; once more at the end.
-    pub(super) async fn run(self, saved: watch::Receiver<CachedResponses>, shutdown: CancellationToken) {
+    pub(super) async fn run(
+        self,
+        saved: watch::Receiver<CachedResponses>,
+        channel: CurrentChannel,
+        shutdown: CancellationToken,
+    ) {
         let Self { path, node } = self;
         let encode = move |state: &ExportedState| encode(&node, &state.responses(), SystemTime::now());
-        save_changes(path, saved, encode, || tokio::time::sleep(MIN_WRITE_INTERVAL), shutdown).await;
+        let later = saved.clone();
+        let pause = move |written| pause_after(written, later.clone(), channel.clone());
+        save_changes(path, saved, encode, pause, shutdown).await;
+    }
+}
+
+/// Resolves when the next write is due, given the state that was `written` last.
+async fn pause_after(
+    written: Option<CachedResponses>,
+    mut states: watch::Receiver<CachedResponses>,
+    mut channel: CurrentChannel,
+) {
+    let Some(written) = written else { return sleep(MIN_WRITE_INTERVAL).await };
+    let resources = written.count().try_into().unwrap_or(u32::MAX);
+    let delay = sleep(ENDPOINTS_DELAY_PER_RESOURCE.saturating_mul(resources).min(ENDPOINTS_DELAY_MAX));
+    sleep(MIN_WRITE_INTERVAL).await;
+
+    tokio::select! {
+        () = delay => {}
+        _ = states.wait_for(|state| !state.has_only_other_endpoints_than(&written)) => {}
+        // Without the agent, a proxy that restarts has only the cache.
+        _ = channel.wait_for(Option::is_none) => {}
     }
 }
 
@@ -73,12 +107,12 @@ fn forget_holder_epoch(responses: &mut [DeltaDiscoveryResponse]) {
     }
 }
 
-/// Writes each new value to a file, with a `pause` after each write, and once more at shutdown.
+/// Writes each new value to a file, and once more at shutdown. After each write it awaits `pause`, which gets the value if the write has succeeded.
 pub(super) async fn save_changes<T: Send + Sync + 'static, P: Future<Output = ()>>(
     path: PathBuf,
     mut values: watch::Receiver<Arc<T>>,
     encode: impl Fn(&T) -> Vec<u8> + Clone + Send + 'static,
-    pause: impl Fn() -> P,
+    pause: impl Fn(Option<Arc<T>>) -> P,
     shutdown: CancellationToken,
 ) {
     loop {
@@ -89,15 +123,17 @@ pub(super) async fn save_changes<T: Send + Sync + 'static, P: Future<Output = ()
             () = shutdown.cancelled() => return,
         }
         let value = Arc::clone(&values.borrow_and_update());
+        let mut written = Some(Arc::clone(&value));
         let (to, encode) = (path.clone(), encode.clone());
         match tokio::task::spawn_blocking(move || identity::files::write_private(&to, &encode(&value))).await {
             Ok(Ok(())) => {}
             Ok(Err(error)) => {
+                written = None;
                 tracing::warn!(path = %path.display(), error = &error as &dyn std::error::Error, "cannot write the discovery cache")
             }
             Err(_) => return,
         }
-        shutdown.run_until_cancelled(pause()).await;
+        shutdown.run_until_cancelled(pause(written)).await;
     }
 }
 

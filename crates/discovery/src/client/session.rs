@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use api::xds::{Any, DeltaDiscoveryRequest, DeltaDiscoveryResponse, Node, Resource, Status};
 use imbl::{OrdMap, OrdSet};
-use mesh::model::{View, Workload};
+use mesh::model::{Endpoint, Service, ServiceName, View, Workload, changed_shared_keys};
 
 use super::buffer;
 use super::resource_name::ResourceName;
@@ -61,12 +61,41 @@ pub(crate) struct ExportedState {
     kinds: Vec<(Kind, ReceivedResources)>,
     absent: OrdSet<ResourceName>,
     workload: Option<Arc<Workload>>,
+    /// The resources of the kind `Service`, decoded.
+    services: OrdMap<ServiceName, Arc<Service>>,
 }
 
 impl ExportedState {
     /// One response per kind that was answered, with whole resources.
     pub(crate) fn responses(&self) -> Vec<DeltaDiscoveryResponse> {
         self.kinds.iter().map(|(kind, received)| self.response(*kind, received)).collect()
+    }
+
+    /// The number of resources.
+    pub(super) fn count(&self) -> usize {
+        self.kinds.iter().map(|(_, received)| received.by_name.len()).sum()
+    }
+
+    /// Whether pods have come or gone at most, so that the earlier state grants no access that this one does not.
+    pub(crate) fn has_only_other_endpoints_than(&self, before: &Self) -> bool {
+        let is_harmless = |(kind, old): &(Kind, ReceivedResources), (other_kind, new): &(Kind, ReceivedResources)| {
+            let is_in_both = |name: &String| old.by_name.contains_key(name) && new.by_name.contains_key(name);
+            kind == other_kind
+                && changed_shared_keys(&old.by_name, &new.by_name).into_iter().all(|name| match kind {
+                    Kind::Service => name.parse().is_ok_and(|name: ServiceName| {
+                        let both = before.services.get(&name).zip(self.services.get(&name));
+                        both.is_some_and(|(old, new)| {
+                            without_pods(old) == without_pods(new) && keep_their_pods(old, new)
+                        })
+                    }),
+                    Kind::Address => !is_in_both(name),
+                    _ => false,
+                })
+        };
+
+        self.absent == before.absent
+            && self.kinds.len() == before.kinds.len()
+            && before.kinds.iter().zip(&self.kinds).all(|(old, new)| is_harmless(old, new))
     }
 
     fn response(&self, kind: Kind, received: &ReceivedResources) -> DeltaDiscoveryResponse {
@@ -260,7 +289,8 @@ impl Session {
         let complete = self.state.complete.iter().filter(|kind| **kind != Kind::Secret);
         let kinds = complete.map(|kind| (*kind, self.received.get(kind).cloned().unwrap_or_default())).collect();
         let (revision, workload) = (self.state.view.revision, self.state.view.workload.clone());
-        ExportedState { revision, kinds, absent: self.state.absent.clone(), workload }
+        let services = self.state.view.services.clone();
+        ExportedState { revision, kinds, absent: self.state.absent.clone(), workload, services }
     }
 
     /// Restores what [`Session::export`] gave; whatever does not decode is left out and returned.
@@ -384,6 +414,28 @@ impl Session {
             self.state.absent.remove(&resource);
         }
     }
+}
+
+/// What remains of a service while its pods come and go: it includes the ways in which they are authenticated.
+fn without_pods(service: &Service) -> impl PartialEq {
+    let proofs = service.endpoints.iter().map(|it| (&it.identity, &it.unmeshed_identity, &it.plain_ports));
+    let mut rest = Service { endpoints: Vec::new(), ..service.clone() };
+    for import in rest.imports.values_mut() {
+        import.serial = 0;
+        for group in &mut import.groups {
+            group.healthy = group.healthy.min(1);
+            group.hashed_pods.clear();
+        }
+    }
+    (rest, BTreeSet::from_iter(proofs))
+}
+
+/// Whether the pods that both versions of a service have differ in their readiness at most.
+fn keep_their_pods(before: &Service, after: &Service) -> bool {
+    let known: BTreeMap<_, _> = before.endpoints.iter().map(|it| ((&it.name, it.address), it)).collect();
+    after.endpoints.iter().all(|new| {
+        known.get(&(&new.name, new.address)).is_none_or(|old| **old == Endpoint { ready: old.ready, ..new.clone() })
+    })
 }
 
 fn without_body(resource: &Resource) -> Resource {

@@ -38,7 +38,7 @@ pub(super) fn start(
     let path = directory.join(FILE);
     let (copy, copies) = watch::channel(Arc::new(restore(&path)));
     let encode = |copy: &StandbyCopy| copy.export().encode_to_vec();
-    let pause = move || {
+    let pause = move |_| {
         let shared = Arc::clone(&shared);
         async move {
             let _elapsed = tokio::time::timeout(MIN_WRITE_INTERVAL, shared.agent_unavailable.notified()).await;

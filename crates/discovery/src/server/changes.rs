@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 
 use imbl::OrdMap;
+use imbl::ordset::DiffItem;
 use mesh::model::changed_shared_keys;
 use parking_lot::Mutex;
 
@@ -11,9 +12,9 @@ use super::snapshot::Snapshot;
 use crate::kind::Kind;
 
 /// With more changed names than these a stream is quicker to go through its own.
-const NAMES_MAX: usize = 64;
+pub(super) const NAMES_MAX: usize = 64;
 
-/// The names of the resources that came, went or changed.
+/// The names of the resources that came, went or changed. A service also changes when gateways begin or cease to see it.
 #[derive(Debug)]
 pub struct Changes {
     names: BTreeMap<Kind, Vec<String>>,
@@ -41,11 +42,18 @@ impl Changes {
             entry_readers,
             held,
         } = after;
+
+        let mut names: BTreeMap<Kind, Vec<String>> = Kind::ALL.map(of_kind).into();
+        let shared = before.shared_services.diff(shared_services).map(|item| match item {
+            DiffItem::Add(name) | DiffItem::Remove(name) => name.clone(),
+        });
+        names.entry(Kind::Service).or_default().extend(shared);
+
         Self {
-            names: Kind::ALL.map(of_kind).into(),
+            names,
             owners: owned(changed_shared_keys(&before.owners, owners)),
-            is_visibility_changed: (shared_services, secret_readers, entry_readers, held)
-                != (&before.shared_services, &before.secret_readers, &before.entry_readers, &before.held),
+            is_visibility_changed: (secret_readers, entry_readers, held)
+                != (&before.secret_readers, &before.entry_readers, &before.held),
         }
     }
 
@@ -54,9 +62,9 @@ impl Changes {
         self.is_visibility_changed || self.owners.binary_search(workload).is_ok()
     }
 
-    /// Whether a resource of a kind may have changed that `is_wanted`.
-    pub(super) fn may_have(&self, kind: Kind, is_wanted: impl Fn(&String) -> bool) -> bool {
-        self.names.get(&kind).is_some_and(|names| names.len() > NAMES_MAX || names.iter().any(is_wanted))
+    /// The changed names of a kind; `None` if there are too many for a stream to look at each.
+    pub(super) fn names(&self, kind: Kind) -> Option<&[String]> {
+        Some(self.names.get(&kind).map_or(&[][..], Vec::as_slice)).filter(|names| names.len() <= NAMES_MAX)
     }
 }
 

@@ -86,14 +86,14 @@ impl Session {
 
     /// Takes a newer snapshot.
     pub fn handle_snapshot(&mut self, snapshot: Arc<Snapshot>) {
-        self.subscriptions.values_mut().for_each(|subscription| subscription.is_current = false);
+        self.subscriptions.values_mut().for_each(Subscription::handle_snapshot);
         self.snapshot = Some(snapshot);
     }
 
     /// The same at less cost, with the changes since [`Session::snapshot`].
     pub fn handle_changes(&mut self, snapshot: Arc<Snapshot>, changes: &Changes) {
         for (kind, subscription) in &mut self.subscriptions {
-            subscription.is_current &= !subscription.is_concerned(*kind, changes, &self.peer);
+            subscription.handle_changes(*kind, changes, &self.peer);
         }
         self.snapshot = Some(snapshot);
     }
@@ -181,7 +181,7 @@ impl Session {
                 continue;
             }
             let progress = self.progress.entry(kind).or_default();
-            if subscription.is_current {
+            if subscription.is_current() {
                 progress.acked_revision = snapshot.revision;
                 continue;
             }

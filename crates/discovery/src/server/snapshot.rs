@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use imbl::OrdMap;
+use imbl::{OrdMap, OrdSet};
 use mesh::model::{SpiffeId, View, Workload, WorkloadConfig};
 use prost::Message;
 
@@ -22,7 +22,7 @@ pub struct Snapshot {
     /// The identity that the sidecar of a workload needs to see that workload.
     pub owners: OrdMap<String, SpiffeId>,
     /// Services that are exported or imported: all that gateways get.
-    pub shared_services: BTreeSet<String>,
+    pub shared_services: OrdSet<String>,
     /// Of each secret the workloads whose configuration names it; nobody else sees it.
     pub secret_readers: BTreeMap<String, BTreeSet<String>>,
     /// Of each entry the namespaces that see it; one that is missing here is seen by all.

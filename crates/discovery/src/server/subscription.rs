@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use api::xds::{Any, DeltaDiscoveryResponse, Resource};
 
-use super::changes::Changes;
+use super::changes::{Changes, NAMES_MAX};
 use super::encoded::{EncodedResource, Encoding, RESOURCE_BYTES_MAX};
 use super::snapshot::{Peer, Snapshot};
 use crate::endpoints::{self, same_configuration};
@@ -18,6 +18,14 @@ use crate::types::{Role, WILDCARD};
 const MAX_RESOURCES: usize = 512;
 /// Bytes of resources in one response; a larger single resource is sent alone.
 const MAX_BYTES: usize = 1024 * 1024;
+
+/// The resources of which the client may lack the newest version, or the news that they are gone.
+#[derive(Debug, Default)]
+enum Unsent {
+    #[default]
+    Any,
+    Only(BTreeSet<String>),
+}
 
 /// The state of one type on the stream.
 #[derive(Debug, Default)]
@@ -36,8 +44,7 @@ pub(super) struct Subscription {
     pub(super) initial_response_due: bool,
     /// The last response was full, and more is to come.
     pub(super) truncated: bool,
-    /// Everything of the newest snapshot was sent.
-    pub(super) is_current: bool,
+    unsent: Unsent,
     /// Names of which the client may have another version than was sent: their next change is sent whole.
     in_doubt: BTreeSet<String>,
     /// The client rejected or omitted something, so changes of routes might not fit what it has.
@@ -52,7 +59,7 @@ pub(super) struct Subscription {
 
 impl Subscription {
     pub(super) fn subscribe(&mut self, name: &str, first: bool) {
-        self.is_current = false;
+        self.unsent = Unsent::Any;
         if name == WILDCARD {
             self.wildcard = true;
             return;
@@ -66,7 +73,7 @@ impl Subscription {
     }
 
     pub(super) fn unsubscribe(&mut self, name: &str) {
-        self.is_current = false;
+        self.unsent = Unsent::Any;
         if name == WILDCARD {
             self.wildcard = false;
             let names = &self.names;
@@ -86,24 +93,49 @@ impl Subscription {
         self.in_doubt.retain(|name| self.sent_versions.contains_key(name));
     }
 
-    /// Whether changes may make a response due.
-    pub(super) fn is_concerned(&self, kind: Kind, changes: &Changes, peer: &Peer) -> bool {
+    /// Whether everything of the newest snapshot was sent.
+    pub(super) fn is_current(&self) -> bool {
+        matches!(&self.unsent, Unsent::Only(names) if names.is_empty())
+    }
+
+    /// Notes that the snapshot was replaced by one of which nothing is known.
+    pub(super) fn handle_snapshot(&mut self) {
+        self.unsent = Unsent::Any;
+    }
+
+    /// Notes the changes that may make a response due.
+    pub(super) fn handle_changes(&mut self, kind: Kind, changes: &Changes, peer: &Peer) {
         let own = &peer.node.workload;
-        let is_wanted = |name: &String| {
-            let by_wildcard = self.wildcard && (kind != Kind::Workload || name == own);
-            by_wildcard || self.names.contains(name) || self.sent_versions.contains_key(name)
+        let changed = changes.names(kind).filter(|_| !changes.affects_visibility_for(own));
+        let (Unsent::Only(unsent), Some(changed)) = (&mut self.unsent, changed) else {
+            self.unsent = Unsent::Any;
+            return;
         };
-        changes.affects_visibility_for(own) || changes.may_have(kind, is_wanted)
+
+        let is_wanted = |name: &&String| {
+            let by_wildcard = self.wildcard && (kind != Kind::Workload || *name == own);
+            by_wildcard || self.names.contains(*name) || self.sent_versions.contains_key(*name)
+        };
+        unsent.extend(changed.iter().filter(is_wanted).cloned());
+
+        // A resource that is too large has to be found again, to be reported again.
+        if unsent.len() > NAMES_MAX || (!unsent.is_empty() && self.too_large.is_some()) {
+            self.unsent = Unsent::Any;
+        }
     }
 
     /// What the client lacks, and what it must remove; `None` when it is up to date.
     pub(super) fn next(&mut self, kind: Kind, snapshot: &Snapshot, peer: &Peer) -> Option<DeltaDiscoveryResponse> {
         let allowed = |name: &str| peer.may_see(snapshot, kind, name);
-        let removed = self.removals(kind, snapshot, &allowed);
+        let unsent = std::mem::take(&mut self.unsent);
+        let removed = self.removals(kind, snapshot, &unsent, &allowed);
         self.truncated = false;
         let mut resources = Vec::new();
         let mut size = 0;
-        let candidates: Vec<_> = if self.wildcard && kind == Kind::Workload {
+        let candidates: Vec<_> = if let Unsent::Only(names) = &unsent {
+            let wanted = names.iter().filter(|name| self.wildcard || self.names.contains(*name));
+            wanted.filter_map(|name| Some((name, snapshot.get(kind, name)?))).collect()
+        } else if self.wildcard && kind == Kind::Workload {
             // It sees no other, and every sidecar would go through all of them at every change.
             let own = &peer.node.workload;
             snapshot.get(kind, own).map(|entry| (own, entry)).into_iter().collect()
@@ -143,7 +175,9 @@ impl Subscription {
                 resource: Some(Any { type_url: type_url.to_owned(), value: bytes.into_owned() }),
             });
         }
-        self.is_current = !self.truncated;
+        if !self.truncated {
+            self.unsent = Unsent::Only(BTreeSet::new());
+        }
         if kind == Kind::Workload {
             let own = &peer.node.workload;
             if let Some(entry) = snapshot.get(kind, own).filter(|it| self.sent_versions.get(own) == Some(&it.version)) {
@@ -174,11 +208,24 @@ impl Subscription {
         Some((routes::TYPE_URL, entry.changes_since(base)?.into()))
     }
 
-    fn removals(&mut self, kind: Kind, snapshot: &Snapshot, allowed: &dyn Fn(&str) -> bool) -> Vec<String> {
+    fn removals(
+        &mut self,
+        kind: Kind,
+        snapshot: &Snapshot,
+        unsent: &Unsent,
+        allowed: &dyn Fn(&str) -> bool,
+    ) -> Vec<String> {
+        let candidates: Vec<&String> = match unsent {
+            Unsent::Any => self.sent_versions.keys().chain(&self.names).collect(),
+            Unsent::Only(names) => names.iter().collect(),
+        };
         let exists = |name: &str| snapshot.get(kind, name).is_some() && allowed(name);
-        let mut removed: BTreeSet<String> = self.sent_versions.keys().filter(|name| !exists(name)).cloned().collect();
-        let unreported = self.names.iter().filter(|name| !self.reported_absent.contains(*name) && !exists(name));
-        removed.extend(unreported.cloned());
+        let is_expected = |name: &String| {
+            self.sent_versions.contains_key(name) || (self.names.contains(name) && !self.reported_absent.contains(name))
+        };
+
+        let gone = candidates.into_iter().filter(|name| !exists(name) && is_expected(name));
+        let mut removed: BTreeSet<String> = gone.cloned().collect();
         removed.retain(|name| !(snapshot.is_held(kind, name) && self.sent_versions.contains_key(name)));
         for name in &removed {
             self.sent_versions.remove(name);

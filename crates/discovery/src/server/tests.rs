@@ -121,6 +121,45 @@ fn a_gateway_gets_every_shared_service_and_then_only_differences() {
 }
 
 #[test]
+fn only_a_change_of_pods_may_wait_for_the_cache() {
+    type Edit = fn(&mut api::discovery::Service);
+    let edits: [(Edit, bool); 8] = [
+        (|it| it.imports[0].serial += 1, true),
+        (|it| it.endpoints.push(api::discovery::Endpoint { name: "a-2".into(), ..it.endpoints[0].clone() }), true),
+        (|it| it.endpoints[0].identity = spiffe("default", "a").to_string(), false),
+        (|it| it.endpoints[0].ready ^= true, true),
+        (|it| it.endpoints[0].labels = [("version".into(), "v2".into())].into(), false),
+        (|it| it.imports.clear(), false),
+        (|it| it.export = None, false),
+        (|it| it.export.iter_mut().for_each(|export| export.to_clusters = vec!["west".into()]), false),
+    ];
+
+    for (index, (edit, may_wait)) in edits.into_iter().enumerate() {
+        let mut server = Session::new(peer("gateway~isthmus-system/gw-1"));
+        let mut client = gateway();
+        let mut requests = client.handle_connected();
+        let mut cached = |revision, service: Option<&api::discovery::Service>| {
+            let mut next = Snapshot::clone(&snapshot(revision, &services(&[("a", 1)])));
+            match service {
+                Some(service) => next.insert(Kind::Service, "default/a".into(), service),
+                None => next.remove(Kind::Service, "default/a"),
+            }
+            server.handle_snapshot(next.into());
+            settle(&mut server, &mut client, std::mem::take(&mut requests));
+            client.export()
+        };
+
+        let pod = api::discovery::Endpoint { name: "a-1".into(), address: "10.0.0.1".into(), ..Default::default() };
+        let mut a =
+            api::discovery::Service { endpoints: vec![pod], export: Some(Default::default()), ..service("a", 1) };
+        let first = cached(1, Some(&a));
+        edit(&mut a);
+        assert_eq!(cached(2, Some(&a)).has_only_other_endpoints_than(&first), may_wait, "edit {index}");
+        assert!(!cached(3, None).has_only_other_endpoints_than(&first));
+    }
+}
+
+#[test]
 fn a_resource_that_is_too_large_is_reported_and_holds_up_no_other() {
     let mut server = Session::new(peer("gateway~isthmus-system/gw-1"));
     let mut client = gateway();

@@ -76,7 +76,7 @@ fn facts(hub_revision: u64) -> RemoteFacts {
         ..Default::default()
     };
     let fact = AcceptedFact { signed: Default::default(), value, present: true };
-    member.exports.insert("default/reviews".parse().expect("a name"), fact);
+    member.exports.insert("default/reviews".parse().expect("a name"), Arc::new(fact));
     RemoteFacts { accepted, hub_revision, ..RemoteFacts::default() }
 }
 
@@ -135,7 +135,8 @@ async fn a_change_of_any_single_input_is_written_without_a_new_list() {
 
     let mut labelled = facts(1);
     let west = Arc::make_mut(labelled.accepted.members.get_mut(&cluster("west")).expect("west"));
-    west.exports.values_mut().for_each(|it| it.value.labels = [("team".into(), "a".into())].into());
+    let name = west.exports.keys().next().expect("an export").clone();
+    Arc::make_mut(&mut west.exports[&name]).value.labels = [("team".into(), "a".into())].into();
     running.facts.send_replace(Arc::new(labelled));
     until("the label", &|state| state.get("serviceimports", "reviews")["metadata"]["labels"]["team"] == "a").await;
 

@@ -39,10 +39,7 @@ async fn start(server: &ApiServer, pod: &str) -> Agent {
     let (hub, snapshots) = (watch::Sender::new(None), watch::Sender::new(None));
     let rotator = Rotator {
         cluster: name("east"),
-        site: Site {
-            data_dir: disk.path().to_owned(),
-            kubernetes: Some(TrustObjects::follow(server.client(), pod.to_owned())),
-        },
+        site: Site::new(disk.path().to_owned(), Some(TrustObjects::follow(server.client(), pod.to_owned()))),
         svid_ttl: Duration::from_secs(3600),
         authority: sender,
         trust: watch::channel(Arc::default()).1,

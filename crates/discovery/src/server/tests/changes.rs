@@ -85,9 +85,7 @@ fn a_change_concerns_only_those_who_want_its_name() {
         &snapshot(1, &services(&[("a", 1), ("b", 1)])),
         &snapshot(2, &services(&[("a", 1), ("b", 2)])),
     );
-    assert!(changes.may_have(Kind::Service, |name| name == "default/b"));
-    assert!(
-        !changes.may_have(Kind::Service, |name| name == "default/a") && !changes.may_have(Kind::Workload, |_| true)
-    );
+    assert_eq!(changes.names(Kind::Service).unwrap(), ["default/b"]);
+    assert!(changes.names(Kind::Workload).unwrap().is_empty());
     assert!(!changes.affects_visibility_for(&"default/web-1".to_owned()));
 }

@@ -1,10 +1,11 @@
-//! Which imports have to be compared with the API server again, so that one change does not visit all of them. Pure.
+//! Which services a task has to look at again, so that one change does not visit all of them. Pure.
 
 use std::collections::BTreeSet;
 
+use imbl::OrdMap;
 use mesh::model::ServiceName;
 
-/// The services whose objects may differ from what they should be.
+/// The services whose objects, exports or imports may differ from what they should be.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Outdated {
     All,
@@ -21,6 +22,14 @@ impl Outdated {
                 (Self::Services(known), Some(service)) => drop(known.insert(service)),
                 _ => *self = Self::All,
             }
+        }
+    }
+
+    /// The entries of a map that are outdated, in the order of their names.
+    pub(crate) fn among<'a, V>(&self, map: &'a OrdMap<ServiceName, V>) -> Vec<(&'a ServiceName, &'a V)> {
+        match self {
+            Self::All => map.iter().collect(),
+            Self::Services(services) => services.iter().filter_map(|name| map.get_key_value(name)).collect(),
         }
     }
 
