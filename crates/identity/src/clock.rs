@@ -2,13 +2,16 @@
 //!
 //! One thread watches for that on behalf of the process, so an idle connection needs no timer that fires every second.
 
+#[cfg(target_os = "linux")]
+mod alarm;
+
 use std::ops::Range;
 use std::sync::LazyLock;
 use std::time::{Duration, Instant, SystemTime};
 
 use tokio::sync::watch;
 
-/// How often the two clocks are compared.
+/// How often the two clocks are compared where the kernel does not report a jump.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// How far the two clocks may drift apart before the difference counts as a jump.
 const TOLERANCE: Duration = Duration::from_millis(200);
@@ -29,9 +32,18 @@ static JUMPS: LazyLock<watch::Receiver<()>> = LazyLock::new(|| {
     let (jumps, watching) = watch::channel(());
     let mut reference = Reading::now();
     let watcher = std::thread::Builder::new().name("clock".to_owned()).spawn(move || {
+        #[cfg(target_os = "linux")]
+        let alarm = alarm::JumpAlarm::new();
         loop {
-            #[expect(clippy::disallowed_methods, reason = "this thread has no runtime, and outlives all of them")]
-            std::thread::sleep(CHECK_INTERVAL);
+            #[cfg(target_os = "linux")]
+            let has_waited = alarm.as_ref().is_ok_and(|alarm| alarm.wait().is_ok());
+            #[cfg(not(target_os = "linux"))]
+            let has_waited = false;
+            if !has_waited {
+                #[expect(clippy::disallowed_methods, reason = "this thread has no runtime, and outlives all of them")]
+                std::thread::sleep(CHECK_INTERVAL);
+            }
+
             let now = Reading::now();
             if now.has_jumped_since(reference) {
                 reference = now;
