@@ -103,6 +103,8 @@ pub(crate) enum Part {
     Dns,
     /// The agent on an API server: the cost of a change, compared with istiod, and the load of 1,000 clients.
     Agent,
+    /// One event in a mesh with 2,000 exports, beside one with 20, and the wake-ups of idle processes.
+    Cost,
     /// An ingress gateway that terminates TLS, beside nginx and HAProxy too.
     Ingress,
     /// A gateway with thousands of routes, and its agent on an API server.
@@ -132,6 +134,7 @@ impl Part {
             Self::Long => "long",
             Self::Dns => "dns",
             Self::Agent => "agent",
+            Self::Cost => "cost",
             Self::Ingress => "ingress",
             Self::Routes => "routes",
             Self::Limits => "limits",
@@ -161,7 +164,7 @@ impl Part {
     }
 
     pub(crate) fn runs_on_loopback(self) -> bool {
-        matches!(self, Self::Agent | Self::Ingress | Self::Routes | Self::Incidents | Self::Limits)
+        matches!(self, Self::Agent | Self::Cost | Self::Ingress | Self::Routes | Self::Incidents | Self::Limits)
     }
 
     /// The page that shows the part's tables, relative to the repository.

@@ -5,6 +5,7 @@
 mod agent_load;
 mod api_server;
 mod arguments;
+mod cost;
 mod databases;
 mod delayed_links;
 mod distance;
@@ -89,6 +90,7 @@ fn measure(part: Part, arguments: &Arguments) {
     let runtime = || tokio::runtime::Runtime::new().expect("a runtime");
     match part {
         Part::Agent => runtime().block_on(agent_load::measure(arguments)).publish(part, arguments),
+        Part::Cost => runtime().block_on(cost::measure(arguments)).publish(part, arguments),
         Part::Ingress => runtime().block_on(ingress::measure(arguments)).publish(part, arguments),
         Part::Routes => runtime().block_on(routes::measure(arguments)).publish(part, arguments),
         Part::Limits => runtime().block_on(limits::measure(arguments)).publish(part, arguments),
@@ -123,6 +125,7 @@ fn measure_on_common_fleet(part: Part, arguments: &Arguments) {
             Part::Dns => dns_shim::measure(scenario, arguments).await,
             Part::Instructions => instructions::measure(scenario, arguments).await,
             Part::Agent
+            | Part::Cost
             | Part::Ingress
             | Part::Routes
             | Part::Incidents
