@@ -1,19 +1,19 @@
 //! The signed exports by name, with what a round needs to know of all of them. Pure.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api::trust::{Export, Signed};
 use imbl::OrdMap;
 use mesh::model::{ServiceName, changed_shared_keys};
+use prost::Message as _;
 
-use super::quota::stored_size;
+use super::GlobalPositions;
 use crate::imports::check_export;
 use crate::outdated::Outdated;
 use crate::shares::Shares;
 
-/// The positions of global pod addresses, by service and hostname.
-pub type GlobalPositions = OrdMap<ServiceName, BTreeMap<String, u32>>;
+/// Bytes of the signature, the signer and the name that an export is stored with, rounded up.
+const STORED_OVERHEAD: usize = 256;
 
 /// A fact of this cluster.
 #[derive(Debug, Clone, PartialEq)]
@@ -98,4 +98,9 @@ impl ExportSet {
     pub(super) fn stored_bytes(&self) -> &Shares {
         &self.stored_bytes
     }
+}
+
+/// The bytes that an export takes in the agent's state.
+pub(super) fn stored_size(export: &Export) -> u64 {
+    (export.encoded_len() + STORED_OVERHEAD) as u64
 }

@@ -6,16 +6,19 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::hub::{ClusterQuota, Kind, Operation};
+use api::trust::Export;
+use config::resolve::lost::Losses;
 use identity::{ClusterCa, IssueError};
 use mesh::model::{ClusterName, ServiceName, is_marker};
 use tokio::time::Instant;
 
 use super::export_set::ExportSet;
+use super::global_positions::Positions;
 use super::outbox::Subject;
 use super::quota::{self, Reasons};
 use super::requested::RequestedExports;
 use super::signed_exports::SignedExports;
-use super::{ExportChange, ExportedConfigs, keep_while_lost, plan_exports};
+use super::{ExportChange, ExportedConfigs, differ_in_counts_only};
 use crate::facts::HubMirror;
 use crate::outdated::Outdated;
 use crate::source::Content;
@@ -143,6 +146,48 @@ impl Planner {
     /// Ends a round that has called [`Self::sign`] and, if it has a mirror and may publish, [`Self::operations`].
     pub(crate) fn finish(&mut self) {
         self.outdated = std::mem::replace(&mut self.unfinished, Outdated::NOTHING);
+    }
+}
+
+/// Compares the outdated ones of the requested exports with the last signed ones. `now` (Unix seconds) dates exports
+/// whose ServiceExport has no time.
+pub(super) fn plan_exports(
+    requested: &RequestedExports,
+    signed: &ExportSet,
+    outdated: &Outdated,
+    now: u64,
+) -> Vec<ExportChange> {
+    let mut steps = Vec::new();
+    let mut positions = None;
+
+    for (name, requested) in requested.among(outdated) {
+        let previous = signed.get(name);
+        let created_at = requested.created_at.or(previous.map(|previous| previous.created_at)).unwrap_or(now);
+        let mut export = Export { created_at, ..requested.export.clone() };
+        if requested.has_global_addresses {
+            let positions = positions.get_or_insert_with(|| Positions::of(signed.global_positions()));
+            export.global_positions = positions.assign(name, &export.pods, previous);
+        }
+
+        match previous.map(|previous| Export { serial: 0, ..previous.clone() }) {
+            Some(previous) if previous == export => {}
+            previous => {
+                let only_counts = previous.is_some_and(|previous| differ_in_counts_only(&previous, &export));
+                steps.push(ExportChange::Publish { export, only_counts });
+            }
+        }
+    }
+
+    let unwanted = signed.among(outdated).into_iter().filter(|(name, _)| !requested.is_wanted(name));
+    steps.extend(unwanted.map(|(name, _)| ExportChange::Withdraw(name.clone())));
+    steps
+}
+
+/// Leaves exports as they are signed where a lost object may be why they differ: the gateways keep those services too.
+fn keep_while_lost(steps: &mut Vec<ExportChange>, signed: &ExportSet, losses: &Losses<'_>) {
+    for (_, reach) in &losses.all {
+        let is_held = |name: ServiceName| signed.get(&name).is_some() && reach.services.contains(&name.to_string());
+        steps.retain(|step| !step.service().is_some_and(is_held));
     }
 }
 

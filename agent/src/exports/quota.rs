@@ -3,20 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::hub::{ClusterQuota, Key, Kind, Operation, operation};
-use api::trust::Export;
 use mesh::CollectTree as _;
 use mesh::model::{ClusterName, ServiceName};
-use prost::Message as _;
 
-use super::export_set::ExportSet;
+use super::export_set::{ExportSet, stored_size};
 use super::{ExportChange, name_of};
 use crate::facts::HubMirror;
 use crate::shares::Shares;
 
 /// Bytes of signed exports that fit the agent's state on Kubernetes, whatever the hub takes.
 const STORED_BYTES: u64 = 20 << 20;
-/// Bytes of the signature, the signer and the name that an export is stored with, rounded up.
-const STORED_OVERHEAD: usize = 256;
 
 /// Why exports are held back.
 pub(super) type Reasons = BTreeMap<ServiceName, String>;
@@ -133,11 +129,6 @@ pub(super) fn hold_back_signing(
     reasons
 }
 
-/// The bytes that an export takes in the agent's state.
-pub(super) fn stored_size(export: &Export) -> u64 {
-    (export.encoded_len() + STORED_OVERHEAD) as u64
-}
-
 fn reason(namespace: &str, share: u64, what: &str) -> String {
     format!(
         "namespace {namespace} would exceed its share of the cluster's quota, {share} {what}; hint: export fewer \
@@ -159,6 +150,7 @@ fn namespace_of(name: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use api::hub::{Key, Put, QuotaAmounts, Resource, WatchResponse};
+    use api::trust::Export;
 
     use super::*;
 

@@ -10,7 +10,8 @@ use imbl::OrdMap;
 use incremental::{Graph, Input, Stage};
 use mesh::model::{ClusterName, ServiceConfig, ServiceName, changed_shared_keys};
 
-use super::{ExportedConfigs, is_exported, requested_export};
+use super::build::{self, ExportInputs};
+use super::{ExportedConfigs, is_exported};
 use crate::outdated::Outdated;
 
 const EXPORTS: Stage = 0;
@@ -29,26 +30,26 @@ pub(super) struct RequestedExport {
 }
 
 /// What exports are built from.
-pub(super) struct Context {
+struct Context {
     graph: Graph,
-    pub(super) cluster: ClusterName,
+    cluster: ClusterName,
     /// The labels that distinguish groups.
-    pub(super) labels: BTreeSet<String>,
+    labels: BTreeSet<String>,
     services: OrdMap<ServiceName, LocalService>,
     configs: ExportedConfigs,
     network: Option<String>,
 }
 
 impl Context {
-    pub(super) fn services(&self) -> Input<'_, ServiceName, LocalService> {
+    fn services(&self) -> Input<'_, ServiceName, LocalService> {
         Input::new(&self.graph, "services", &self.services)
     }
 
-    pub(super) fn configs(&self) -> Input<'_, ServiceName, Arc<ServiceConfig>> {
+    fn configs(&self) -> Input<'_, ServiceName, Arc<ServiceConfig>> {
         Input::new(&self.graph, "configs", &self.configs)
     }
 
-    pub(super) fn network(&self) -> Option<&String> {
+    fn network(&self) -> Option<&String> {
         self.graph.read(&NETWORK);
         self.network.as_ref()
     }
@@ -127,4 +128,21 @@ fn builder_of(name: ServiceName) -> impl Fn(&Context) + Send + Sync + 'static {
             context.graph.output(requested);
         }
     }
+}
+
+/// Builds the export of a service, if it is exported.
+fn requested_export(context: &Context, name: &ServiceName) -> Option<RequestedExport> {
+    let Context { cluster, labels, .. } = context;
+    let config = context.configs().get(name)?;
+    let service = context.services().get(name)?;
+    let requested = service.export.as_ref()?;
+
+    let routing = &config::exported_routing(cluster, &|name| context.services().get(name), name, config);
+    let network = context.network();
+    Some(RequestedExport {
+        name: name.clone(),
+        export: build::export(ExportInputs { cluster, labels, network, name, service, requested, config, routing }),
+        created_at: requested.created_at,
+        has_global_addresses: requested.has_global_addresses,
+    })
 }

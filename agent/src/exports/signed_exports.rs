@@ -1,5 +1,6 @@
 //! The signed exports of this cluster: the serial counter and the last signed facts, on disk.
 
+mod main_file;
 mod store;
 
 use std::cell::LazyCell;
@@ -20,7 +21,7 @@ use crate::facts::HubMirror;
 use crate::imports::{FactKind, signed_parts};
 use crate::outdated::Outdated;
 use crate::state::StateError;
-use store::MainFile;
+use main_file::MainFile;
 
 /// Number of withdrawals after which the export floor rises. If the cluster has more exports than this, their number
 /// applies instead. The floor is the serial below which importers may forget withdrawn exports.

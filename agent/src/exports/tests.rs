@@ -1,15 +1,18 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use mesh::model::{ClusterName, MeshInfo, Namespace, Protocol, ServicePort, SpiffeId, TrustDomain};
+use mesh::model::{ClusterName, Endpoint, MeshInfo, Namespace, Protocol, ServicePort, SpiffeId, TrustDomain};
 use proptest::prelude::*;
 
+use super::export_set::{ExportSet, SignedFact};
+use super::planner::plan_exports;
+use super::requested::RequestedExports;
 use super::*;
 use crate::compile::{Compiler, Sources};
+use crate::outdated::Outdated;
 use crate::source::{Content, Files};
 use config::LocalCluster;
 use config::local::LocalExport;
-use export_set::SignedFact;
 
 fn endpoint(pod: usize, account: &str, version: &str, ready: bool) -> Endpoint {
     let namespace = Namespace::new("default").unwrap();

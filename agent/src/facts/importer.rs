@@ -13,8 +13,9 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
+use super::import::drains;
 use super::versions::Versions;
-use super::{HubMirror, RefusedFact, RemoteFacts, drains, import, load, paths, save};
+use super::{HubMirror, RefusedFact, RemoteFacts, import, load, paths, save};
 use crate::config::Acceptance;
 use crate::imports::AcceptancePolicy;
 use crate::leadership::Leadership;

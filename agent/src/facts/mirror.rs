@@ -90,3 +90,20 @@ impl HubMirror {
 pub(super) fn index(key: &Key) -> Index {
     (key.kind, key.cluster.clone(), key.name.clone())
 }
+
+/// The mirror from which some facts were imported. It is empty for facts that come from elsewhere, such as the disk.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct LastRead(pub(super) Option<HubMirror>);
+
+impl LastRead {
+    pub(super) fn of(mirror: &HubMirror) -> Self {
+        Self(Some(mirror.clone()))
+    }
+}
+
+/// It only saves work, so it makes no facts differ.
+impl PartialEq for LastRead {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}

@@ -16,23 +16,6 @@ use crate::imports::{AcceptedFacts, AcceptedMember, FactKind};
 /// Keys of resources, in the order of the mirror.
 pub(super) type Keys = BTreeMap<Index, Key>;
 
-/// The mirror from which some facts were imported. It is empty for facts that come from elsewhere, such as the disk.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct LastRead(Option<HubMirror>);
-
-impl LastRead {
-    pub(super) fn of(mirror: &HubMirror) -> Self {
-        Self(Some(mirror.clone()))
-    }
-}
-
-/// It only saves work, so it makes no facts differ.
-impl PartialEq for LastRead {
-    fn eq(&self, _: &Self) -> bool {
-        true
-    }
-}
-
 /// The resources of single services that have to be read.
 pub(super) struct UnreadServices {
     pub(super) exports: Keys,
@@ -108,6 +91,7 @@ mod tests {
 
     use super::*;
     use crate::facts::import;
+    use crate::facts::mirror::LastRead;
     use crate::facts::tests::resource;
     use crate::imports::tests::{Signer, policy};
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use super::RemoteFacts;
-use super::unread::LastRead;
+use super::mirror::LastRead;
 use super::unstored::{rebase, with_new_counts, without_additions};
 use crate::imports::AcceptedFacts;
 use crate::work::write_delay;

@@ -54,7 +54,7 @@ pub use inventory::{
 };
 pub use mesh_config::read_manifests;
 pub use object::{key_of, reference_of};
-pub use resolve::gateways::GATEWAY_ROLE_LABEL;
+pub use resolve::gateway_labels::GATEWAY_ROLE_LABEL;
 pub use resolve::host_names::host_names;
 pub use resolve::input::{ImportedGroup, ImportedService, Input, SharedInput};
 pub use resolve::local::{self, InvalidExport, LocalCluster, LocalExport, LocalService};

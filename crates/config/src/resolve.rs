@@ -26,6 +26,7 @@ pub mod addresses;
 pub(crate) mod calls;
 pub mod client_pods;
 pub(crate) mod gateway_api;
+pub(crate) mod gateway_labels;
 pub(crate) mod gateway_names;
 pub(crate) mod gateway_ports;
 pub(crate) mod gateways;

@@ -3,7 +3,7 @@
 //! **Guarantee:** the two files together have all that was saved. The main file alone, which is all that 0.6.0 reads, has
 //! every export, withdrawal and global address, but may have earlier pods of an export.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
@@ -16,13 +16,11 @@ use prost::Message;
 use serde::{Deserialize, Serialize};
 
 use super::SignedExports;
+use super::main_file::{MainFile, without_pods};
 use crate::exports::export_set::{ExportSet, SignedFact};
 use crate::exports::refused::RefusedExports;
 use crate::outdated::Outdated;
 use crate::state::{self, StateError};
-
-/// With more updated exports than this, the main file is written again.
-pub(super) const UPDATES_MAX: usize = 32;
 
 /// The content of `state/exports.json`.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -39,35 +37,6 @@ struct StoredExports {
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct StoredUpdates {
     exports: BTreeMap<ServiceName, String>,
-}
-
-/// How the main file differs from the exports in memory.
-#[derive(Debug, Clone, PartialEq)]
-pub(crate) enum MainFile {
-    /// It has earlier versions of these exports, and is otherwise current.
-    CurrentExcept(BTreeSet<ServiceName>),
-    /// It has to be written.
-    Outdated,
-}
-
-impl MainFile {
-    const CURRENT: Self = Self::CurrentExcept(BTreeSet::new());
-
-    /// Notes that an export is added or replaced.
-    pub(super) fn note_export(&mut self, name: &ServiceName, before: Option<&Export>, after: &Export) {
-        let is_update = before.is_some_and(|before| without_pods(before) == without_pods(after));
-        match self {
-            Self::CurrentExcept(updated) if is_update && (updated.len() < UPDATES_MAX || updated.contains(name)) => {
-                updated.insert(name.clone());
-            }
-            _ => *self = Self::Outdated,
-        }
-    }
-}
-
-/// What stays of an export while its pods come and go.
-fn without_pods(export: &Export) -> Export {
-    Export { serial: 0, groups: Vec::new(), pods: Vec::new(), unmeshed_pods: Vec::new(), ..export.clone() }
 }
 
 impl SignedExports {

@@ -127,7 +127,7 @@ fn a_new_version_of_an_export_is_stored_without_the_others() {
 
     assert!(change(numbered(100)));
     assert!(!change(numbered(1)));
-    assert!(!change(numbered(store::UPDATES_MAX)));
+    assert!(!change(numbered(main_file::UPDATES_MAX)));
     assert!(change(vec![export("s99")]), "there are too many updates");
     assert!(!change(numbered(2)));
     assert!(change(vec![export("new")]), "an agent of 0.6.0 must see it");

@@ -7,7 +7,8 @@ use super::excerpt::Gaps;
 use super::findings::Findings;
 use crate::finding::codes;
 use crate::resolve::Resolved;
-use crate::resolve::gateways::{GATEWAY_LABEL, Gateways};
+use crate::resolve::gateway_labels::GATEWAY_LABEL;
+use crate::resolve::gateways::Gateways;
 use crate::resolve::policies::{Level, Selection};
 use crate::resolve::policy_index::Policy;
 

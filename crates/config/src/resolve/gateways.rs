@@ -14,14 +14,10 @@ use mesh::CollectTree as _;
 use mesh::model::Labels;
 
 use super::gateway_api::GatewayApi;
+use super::gateway_labels::{GATEWAY_LABEL, is_labelled_as_gateway};
 use super::stage::Stage;
 use super::store::Store;
 use crate::object::{self, has_labels};
-
-/// The label that identifies Istio's own gateways: `ingressgateway`, `egressgateway`.
-pub(crate) const GATEWAY_LABEL: &str = "istio";
-/// The label of the ingress and egress gateways that `hubctl` and the chart install.
-pub const GATEWAY_ROLE_LABEL: &str = "gateway.isthmus.dev/role";
 
 /// The label of the pods that the agent deploys for a Gateway of the Gateway API. They are not shared, so an Istio Gateway
 /// of another namespace cannot select them.
@@ -76,11 +72,6 @@ impl Proxy<'_> {
     fn is_shared(&self) -> bool {
         !self.labels.contains_key(MANAGED_LABEL) && self.labels.get(SHARED_LABEL).is_none_or(|value| value == "true")
     }
-}
-
-pub(super) fn is_labelled_as_gateway(labels: &Labels) -> bool {
-    let names_role = |value: &String| ["gateway", "ingress", "egress"].iter().any(|role| value.contains(role));
-    labels.contains_key(GATEWAY_ROLE_LABEL) || labels.get(GATEWAY_LABEL).is_some_and(names_role)
 }
 
 impl Store {

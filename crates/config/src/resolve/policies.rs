@@ -9,7 +9,8 @@ use mesh::model::{Labels, ObjectRef, Workload};
 
 use super::addresses::own_workload_key;
 use super::gateway_api::GATEWAY_NAME_LABEL;
-use super::gateways::{Gateways, is_labelled_as_gateway};
+use super::gateway_labels::is_labelled_as_gateway;
+use super::gateways::Gateways;
 use super::store::Store;
 use crate::finding::{Finding, codes};
 use crate::object::{self, IMPLIED_LABEL, namespace_of_key};

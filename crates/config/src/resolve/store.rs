@@ -12,7 +12,7 @@ use imbl::OrdMap;
 use incremental::{Graph, Input};
 use mesh::model::{Endpoint, Labels, MeshInfo, Namespace, ServiceName, Workload, changed_keys, changed_shared_keys};
 
-use super::gateways::is_labelled_as_gateway;
+use super::gateway_labels::is_labelled_as_gateway;
 use super::input::{ImportedService, SharedInput};
 use super::local::{LocalCluster, LocalService};
 use super::scoping::Scoping;
