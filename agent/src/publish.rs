@@ -7,17 +7,16 @@ use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-use file_changes::FileChanges;
-use identity::now_ms;
-use parking_lot::Mutex;
-
-use crate::work::{BUSY_TICK, IDLE_TICK, and_free_memory, next_tick, pause_until, until};
 use config::{FindingSet, LostObject};
 use discovery::server::Snapshot;
+use file_changes::FileChanges;
 use hub_client::{Fence, OwnInstance, Standing};
 use identity::bootstrap::RegistrationRecord;
+use identity::now_ms;
 use mesh::CollectTree as _;
 use mesh::model::{ClusterName, Connectivity, MeshId, MeshInfo};
+use parking_lot::Mutex;
+use telemetry::{next_tick, until};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -35,6 +34,7 @@ use crate::revisions::RevisionAllocator;
 use crate::source::Content;
 use crate::trust::authority::LiveAuthority;
 use crate::trust::peer_trust::PeerTrust;
+use crate::work::{BUSY_TICK, IDLE_TICK, and_free_memory, pause_until};
 
 /// The pause after a compilation. A single change is compiled at once, and those of a burst together.
 const DEBOUNCE: Duration = Duration::from_millis(20);

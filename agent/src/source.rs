@@ -21,11 +21,11 @@ use federation_crds::{Manifest, ManifestKey};
 use file_changes::FileChanges;
 use mesh::CollectTree as _;
 use mesh::model::{ServiceName, TrustDomain, changed_keys};
+use telemetry::until;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use crate::config::GatewayConfig;
-use crate::work::until;
 pub use directory::Scan;
 use directory::Scanner;
 pub use files::Files;

@@ -1,7 +1,5 @@
 //! Keeps the tasks that follow every change of a cluster cheap.
 
-use std::future::pending;
-use std::sync::LazyLock;
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep_until};
@@ -15,21 +13,6 @@ pub(crate) const IDLE_TICK: Duration = Duration::from_secs(2);
 pub(crate) const BUSY_TICK: Duration = Duration::from_millis(500);
 /// See [`write_delay`].
 const WRITE_DELAY_PER_OBJECT: Duration = Duration::from_millis(10);
-
-/// Resolves at the next multiple of `period`, so that the checks of all tasks share one wake-up.
-pub(crate) async fn next_tick(period: Duration) {
-    static EPOCH: LazyLock<Instant> = LazyLock::new(Instant::now);
-    let into_period = EPOCH.elapsed().as_nanos() % period.as_nanos();
-    tokio::time::sleep(period - Duration::from_nanos(into_period.try_into().unwrap_or(0))).await;
-}
-
-/// Resolves at a deadline, or never without one.
-pub(crate) async fn until(deadline: Option<std::time::Instant>) {
-    match deadline {
-        Some(deadline) => sleep_until(deadline.into()).await,
-        None => pending().await,
-    }
-}
 
 /// How long a change that grants and removes no access may wait to be written to a file with so many objects. It grows
 /// with the file, so that such changes cost a large cluster no more in each second than a small one.

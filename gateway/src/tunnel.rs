@@ -11,5 +11,4 @@ pub(crate) mod quic;
 pub(crate) mod settings;
 pub(crate) mod stream;
 pub(crate) mod tcp;
-pub(crate) mod ticks;
 pub(crate) mod writes;

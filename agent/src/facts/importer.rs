@@ -9,6 +9,7 @@ use file_changes::FileChanges;
 use identity::now_ms;
 use mesh::CollectTree as _;
 use mesh::model::{ClusterName, TrustDomain};
+use telemetry::{next_tick, until};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -23,7 +24,7 @@ use crate::metrics::Metrics;
 use crate::operator_files::{Entries, read_entries};
 use crate::state::{StateError, failures};
 use crate::trust::peer_trust::PeerTrust;
-use crate::work::{BUSY_TICK, IDLE_TICK, next_tick, until};
+use crate::work::{BUSY_TICK, IDLE_TICK};
 
 /// The pause after a write that has failed.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);

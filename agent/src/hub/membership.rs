@@ -13,6 +13,7 @@ use api::hub::{HubRoots, MemberSummary, SummaryReport, SyncRootsRequest};
 use file_changes::FileChanges;
 use hub_client::{HubClient, HubError, MemberFile, MemberFileError, OwnInstance, Standing, summary};
 use identity::{Svid, TrustBundles, root_hash, unix_ms};
+use telemetry::next_tick;
 use tokio::sync::{Notify, watch};
 use tokio::time::timeout;
 
@@ -20,7 +21,7 @@ use super::{Cadence, Summarizer};
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
 use crate::state::{self, StateError};
-use crate::work::{IDLE_TICK, next_tick};
+use crate::work::IDLE_TICK;
 
 /// How often the hub is asked while there are two roots.
 const SHORT_INTERVAL: Duration = Duration::from_secs(1);

@@ -34,11 +34,12 @@ use config::resolve::secrets::{WantedSecrets, may_want_others, wanted};
 use federation_crds::Kind;
 use kube::Client;
 use mesh::CollectTree as _;
+use telemetry::next_tick;
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::Instant;
 
 use crate::metrics::Metrics;
-use crate::work::{BUSY_TICK, IDLE_TICK, next_tick};
+use crate::work::{BUSY_TICK, IDLE_TICK};
 use last_valid::LastValid;
 use observed::{Change, Content, Observed};
 use pace::Pace;

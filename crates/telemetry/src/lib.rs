@@ -36,6 +36,7 @@ mod scrape;
 mod shed;
 mod shutdown;
 mod task;
+mod ticks;
 mod version;
 mod workers;
 
@@ -56,5 +57,6 @@ pub use scrape::MetricsText;
 pub use shed::record_shed_connection;
 pub use shutdown::Shutdown;
 pub use task::spawn;
+pub use ticks::{next_tick, until};
 pub use version::{IS_OPTIMISED_BUILD, PROXY_VERSION};
 pub use workers::{WORKERS_VARIABLE, gateway_cpus, worker_threads};

@@ -29,6 +29,7 @@ use proxy::transport::lane::{LaneOffer, Laned};
 use proxy::transport::migration::Claim;
 use proxy::transport::tunnel;
 use quinn::VarInt;
+use telemetry::next_tick;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::oneshot;
 use tokio::time::timeout;
@@ -45,7 +46,6 @@ use crate::records::flow_record::FlowRecord;
 use crate::records::metrics::TransportKindLabels;
 use crate::tunnel::opener::Opener;
 use crate::tunnel::stream::{ConnectionFlows, TunnelIo};
-use crate::tunnel::ticks::next_tick;
 use connect::{ConnectedEndpoint, dial};
 use reply::{send_reply_and_close, write_reply};
 

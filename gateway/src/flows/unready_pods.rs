@@ -11,12 +11,12 @@ use std::time::Duration;
 
 use mesh::model::{ClusterName, Endpoint, View};
 use proxy::transport::tunnel;
+use telemetry::next_tick;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use crate::flows::quota::Quota;
 use crate::paths::PodInUse;
 use crate::tunnel::stream::TunnelIo;
-use crate::tunnel::ticks::next_tick;
 
 const REPORT_INTERVAL: Duration = Duration::from_millis(500);
 /// How many times a pod that has left its group is reported. A single report could overtake the handshake of a flow.

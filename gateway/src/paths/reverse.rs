@@ -7,6 +7,7 @@ use std::time::Duration;
 use identity::PeerIdentity;
 use mesh::timers::{HANDSHAKE_TIMEOUT, TICK};
 use mesh::transport::Transport;
+use telemetry::next_tick;
 use tokio::time::{sleep, timeout};
 
 use super::Paths;
@@ -16,7 +17,6 @@ use super::holders::Candidate;
 use crate::tunnel::heartbeat;
 use crate::tunnel::opener::Opener;
 use crate::tunnel::stream::TunnelIo;
-use crate::tunnel::ticks::next_tick;
 
 /// How long a TCP connection stays in reserve while QUIC works.
 const SPARE_TIME: Duration = Duration::from_secs(10);

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use mesh::timers::{HOUSEKEEPING, REPLACE_AFTER, TICK};
 use mesh::transport::{Grade, PathAction, ProbeReason, Transport};
+use telemetry::{next_tick, until};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{interval, timeout};
@@ -21,7 +22,6 @@ use super::redial::Redial;
 use super::{Connection, PathState, PathsContext, monitor};
 use crate::records::metrics::TransportKindLabels;
 use crate::tunnel::quic::renewal::QuicRenewals;
-use crate::tunnel::ticks::{next_tick, until};
 
 /// How long a connection waits for the one before it to connect.
 const DIAL_STAGGER: Duration = Duration::from_secs(1);

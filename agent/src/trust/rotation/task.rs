@@ -11,6 +11,7 @@ use hub_client::ca_rotation::{Blocker, Phase, Status};
 use identity::ClusterCa;
 use mesh::CollectTree as _;
 use mesh::model::ClusterName;
+use telemetry::next_tick;
 use tokio::sync::watch;
 
 use super::acknowledgements::{self, Received};
@@ -27,7 +28,6 @@ use crate::leadership::Leadership;
 use crate::trust::authority::step::{self, Observed, Step};
 use crate::trust::authority::{Authority, store};
 use crate::trust::peer_trust::PeerTrust;
-use crate::work::next_tick;
 
 /// The pause between rounds.
 const INTERVAL: Duration = Duration::from_millis(500);

@@ -13,13 +13,13 @@ use admin_api::gateway::ReverseRow;
 use mesh::model::HolderEpoch;
 use mesh::transport::{Transport, TransportChoice, TransportObservation, needs_reverse_connections};
 use parking_lot::{Mutex, MutexGuard};
+use telemetry::until;
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::flows::context::Context;
 use crate::paths::Target;
 use crate::paths::redial::Redial;
-use crate::tunnel::ticks::until;
 use connection::ReverseConnection;
 
 type Diallers = BTreeMap<Target, (Arc<Dialler>, AbortOnDropHandle<()>)>;

@@ -5,9 +5,9 @@ use std::time::{Duration, Instant};
 
 use mesh::timers::HOUSEKEEPING;
 use mesh::transport::{Observation, PathAction, ProbeReason};
+use telemetry::{next_tick, until};
 
 use super::{Connection, ConnectionState, Origin};
-use crate::tunnel::ticks::{next_tick, until};
 
 impl Connection {
     /// For how long an answer has been due.

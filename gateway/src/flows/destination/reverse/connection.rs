@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use api::tunnel::ReverseHello;
 use mesh::transport::Transport;
+use telemetry::next_tick;
 use tokio::sync::{oneshot, watch};
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::AbortOnDropHandle;
@@ -15,7 +16,6 @@ use crate::flows::destination::{quic, tcp};
 use crate::paths::{Target, dial};
 use crate::tunnel::heartbeat::{self, Echoes};
 use crate::tunnel::stream::ConnectionFlows;
-use crate::tunnel::ticks::next_tick;
 
 /// How often a connection that is no longer needed is checked for streams.
 const RETIRED_CHECK: Duration = Duration::from_secs(1);
