@@ -64,31 +64,30 @@ impl Files {
         Self { is_record_damaged: true, ..Self::default() }
     }
 
-    /// Applies the content of the whole directory; returns whether anything changed. A rejected object keeps its last
-    /// valid version, and a directory that cannot be read keeps everything.
-    pub fn handle_scan(&mut self, scan: Scan) -> bool {
-        let before = self.clone();
+    /// Applies the content of the whole directory. A rejected object keeps its last valid version, and a directory that
+    /// cannot be read keeps everything.
+    pub fn handle_scan(&mut self, scan: Scan) {
         let scan = match scan {
             Ok(scan) => scan,
             Err(error) => {
                 self.directory_error = Some(error);
-                return *self != before;
+                return;
             }
         };
         self.directory_error = None;
 
-        for name in before.files.keys().filter(|name| !scan.contains_key(*name)) {
+        let before = self.files.clone();
+        for name in before.keys().filter(|name| !scan.contains_key(*name)) {
             self.set(name, None);
         }
         for (name, content) in scan {
-            let known = before.files.get(&name).map(Arc::as_ref);
+            let known = before.get(&name).map(Arc::as_ref);
             if known.is_none_or(|file| file.last_read.as_ref() != Some(&content)) {
                 self.set(&name, Some(known.cloned().unwrap_or_default().followed_by(&name, content)));
             }
         }
 
         self.is_record_damaged &= !self.is_record_needless();
-        *self != before
     }
 
     /// Adds, replaces or removes a file.

@@ -17,15 +17,18 @@ fn scan(directory: &Path) -> Scan {
 #[test]
 fn a_bad_file_keeps_its_previous_content_and_names_the_field() {
     let mut files = Files::default();
-    assert!(files.handle_scan(scan_of(&[("a.yaml", SERVICE)])));
-    assert!(!files.handle_scan(scan_of(&[("a.yaml", SERVICE)])));
+    files.handle_scan(scan_of(&[("a.yaml", SERVICE)]));
+    let first = files.clone();
+    files.handle_scan(scan_of(&[("a.yaml", SERVICE)]));
+    assert_eq!(files, first);
+
     let bad = SERVICE.replace("port: 80", "port: eighty");
-    assert!(files.handle_scan(scan_of(&[("a.yaml", &bad), ("b.yaml", &SERVICE.replace("web", "db"))])));
+    files.handle_scan(scan_of(&[("a.yaml", &bad), ("b.yaml", &SERVICE.replace("web", "db"))]));
     assert_eq!(files.manifests().len(), 2);
     let status = files.status();
     let error = status[0].error.as_ref().expect("an error");
     assert!(error.contains("a.yaml") && error.contains("port"), "{error}");
-    assert!(files.handle_scan(scan_of(&[("b.yaml", SERVICE)])));
+    files.handle_scan(scan_of(&[("b.yaml", SERVICE)]));
     assert_eq!(files.manifests().len(), 1, "a removed file takes its objects away");
 }
 
@@ -107,7 +110,7 @@ fn an_invalid_mesh_config_that_a_release_recorded_is_not_lost() {
 fn an_unreadable_directory_takes_nothing_away() {
     let mut files = Files::default();
     files.handle_scan(scan_of(&[("a.yaml", SERVICE)]));
-    assert!(files.handle_scan(Err("gone".into())));
+    files.handle_scan(Err("gone".into()));
     assert_eq!(files.manifests().len(), 1);
     assert_eq!(files.status()[0].error.as_deref(), Some("gone"));
 }
