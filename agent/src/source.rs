@@ -238,10 +238,10 @@ pub(crate) async fn follow(
             () = until(follower.record.due()) => {}
         }
 
-        // If this task ended after a panic, so would all publishing.
+        // A panic loses the follower. A new one continues from the published files, so that later changes still apply.
         let read = tokio::task::spawn_blocking(move || (follower.read(), follower)).await;
-        let is_complete;
-        (is_complete, follower) = read.unwrap_or_else(|_| (false, start()));
+        let (is_complete, next) = read.unwrap_or_else(|_| (false, start()));
+        follower = next;
         if !is_complete {
             changes.retry();
         }
