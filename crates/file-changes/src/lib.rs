@@ -1,7 +1,7 @@
 //! Tells tasks when files have changed, so that none of them polls. A thread looks at the files.
 //!
 //! **Guarantee:** every change of a followed file is announced, at once if the kernel reports it, and otherwise within
-//! two seconds. A change that may be unfinished, such as a removal, is announced a quarter of a second later.
+//! two seconds. A change that may be unfinished, such as a removal, is announced up to a quarter of a second later.
 
 mod stamps;
 

@@ -78,7 +78,9 @@ impl Reading {
     }
 }
 
-/// Resolves when the wall clock has passed `time`, less than a second late. It always pauses, so it may be called in a loop.
+/// Resolves when the wall clock has passed `time`. It always pauses, so it may be called in a loop.
+///
+/// It is less than a second late, or up to five more after a jump that the kernel does not report.
 pub(crate) async fn wait_until_after(time: SystemTime) {
     wait_on(time, SystemTime::now, JUMPS.clone()).await;
 }

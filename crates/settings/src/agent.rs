@@ -165,7 +165,7 @@ pub struct Resources {
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SourceSection {
-    /// Directory of manifests. The agent detects changes at once; behind a link or on a network file system, within two seconds.
+    /// Directory of manifests. The agent detects changes within a second; behind a link or on a network file system, within two.
     pub directory: Option<PathBuf>,
     /// Set to `{}` to read from the Kubernetes API of the cluster in which the agent runs.
     pub kubernetes: Option<Kubernetes>,

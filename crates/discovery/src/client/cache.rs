@@ -107,7 +107,9 @@ fn forget_holder_epoch(responses: &mut [DeltaDiscoveryResponse]) {
     }
 }
 
-/// Writes each new value to a file, and once more at shutdown. After each write it awaits `pause`, which gets the value if the write has succeeded.
+/// Writes each new value to a file, and once more at shutdown.
+///
+/// After each write it awaits `pause`, which gets the value if the write has succeeded.
 pub(super) async fn save_changes<T: Send + Sync + 'static, P: Future<Output = ()>>(
     path: PathBuf,
     mut values: watch::Receiver<Arc<T>>,
