@@ -36,11 +36,12 @@ impl State {
                 self.merged(stated, decision.numbers).is_some() || self.newer_bundle(stated).is_some()
             }
             Content::Credential { name, key_sha256 } => {
-                let subject = Subject::Credential(name.clone());
-                let is_unknown = self.credential(name).is_none() && self.numbered(&subject).is_none();
+                let is_newer = decision.numbers.standing > self.numbers(&Subject::Credential(name.clone())).standing;
+                let stored = self.credential(name).filter(|it| !it.revoked);
+                let is_in_effect = stored.is_some_and(|it| Some(it.issued.key_sha256) == *key_sha256);
 
-                decision.numbers.standing > self.numbers(&subject).standing
-                    && (is_unknown || self.is_ended_by(name, *key_sha256))
+                // A name that has ended here still takes the newer number. Another backup may have a key from in between.
+                is_newer && !is_in_effect
             }
         }
     }

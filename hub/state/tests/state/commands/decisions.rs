@@ -192,6 +192,34 @@ fn a_removed_member_does_not_return_with_its_own_join() {
 }
 
 #[test]
+fn a_replaced_key_stays_revoked_after_two_restores() {
+    let mut state = latest();
+    let mut backups = vec![state.clone()];
+    for key in 1..=3 {
+        assert!(decide(&mut state, create_credential("ci", OperatorRole::Admin, key)));
+        backups.push(state.clone());
+        if key < 3 {
+            assert!(decide(&mut state, revoke_credential("ci")));
+            backups.push(state.clone());
+        }
+    }
+    let revoked = &backups[..backups.len() - 1];
+
+    for (first, cut_off) in revoked.iter().flat_map(|first| backups.iter().map(move |cut_off| (first, cut_off))) {
+        let mut once = restored(first, Grants::OnceConfirmed);
+        hand_in(&mut once, cut_off.decisions(), None);
+        hand_in(&mut once, state.decisions(), Some("east"));
+        assert_eq!(once.news_in(HandIn { decisions: state.decisions(), completed_by: None }), None);
+
+        for second in revoked {
+            let mut twice = restored_again(second, Grants::OnceConfirmed, 2);
+            hand_in(&mut twice, once.decisions(), Some("east"));
+            assert!(twice.credentials().all(|it| it.revoked), "{:?}", [first, cut_off, second].map(State::revision));
+        }
+    }
+}
+
+#[test]
 fn a_site_returns_as_a_site_with_its_scope_and_its_later_roots() {
     let mut later = latest();
     revision(apply(&mut later, site_credential("stores", 3, 9)));
