@@ -27,7 +27,9 @@ pub mod server;
 mod standby;
 pub mod traffic;
 pub mod types;
+mod write_delay;
 
 pub use client::{Client, ClientConfig, ClientPods, ResourcePresence, StartError, TrafficReporter, UnmeshedIdentities};
 pub use kind::Kind;
 pub use types::Role;
+pub use write_delay::write_delay;

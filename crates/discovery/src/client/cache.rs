@@ -1,7 +1,7 @@
 //! The last-good cache on disk: the responses that restore the state of the client.
 //!
-//! **Guarantee:** a change is written within a second. Only new endpoints and counts of pods wait for up to 30 seconds, and
-//! only while the agent is connected.
+//! **Guarantee:** a change is written within a second. Only changes of pods, and the new services of an east-west gateway
+//! or a DNS shim, wait for up to 30 seconds, and only while the agent is connected.
 //!
 //! A file of length-delimited `DeltaDiscoveryResponse`s. The first one is a header: its `nonce` is the time of writing
 //! (Unix milliseconds), its `type_url` names the node, so that another workload's cache is not used.
@@ -22,12 +22,12 @@ use super::reports::CurrentChannel;
 use super::session::{ExportedState, Session};
 use crate::kind::Kind;
 use crate::types::NodeId;
+use crate::write_delay;
 
 /// Minimum time between two writes of the cache.
 const MIN_WRITE_INTERVAL: Duration = Duration::from_secs(1);
-/// How long new endpoints wait to be written, for each resource of the cache.
-const ENDPOINTS_DELAY_PER_RESOURCE: Duration = Duration::from_millis(10);
-const ENDPOINTS_DELAY_MAX: Duration = Duration::from_secs(30);
+/// How long a change that removes no access waits at most to be written.
+const DELAY_MAX: Duration = Duration::from_secs(30);
 const FILE: &str = "discovery.cache";
 
 /// What the session exports for the cache.
@@ -82,13 +82,12 @@ async fn pause_after(
     mut channel: CurrentChannel,
 ) {
     let Some(written) = written else { return sleep(MIN_WRITE_INTERVAL).await };
-    let resources = written.count().try_into().unwrap_or(u32::MAX);
-    let delay = sleep(ENDPOINTS_DELAY_PER_RESOURCE.saturating_mul(resources).min(ENDPOINTS_DELAY_MAX));
+    let delay = sleep(write_delay(written.count()).min(DELAY_MAX));
     sleep(MIN_WRITE_INTERVAL).await;
 
     tokio::select! {
         () = delay => {}
-        _ = states.wait_for(|state| !state.has_only_other_endpoints_than(&written)) => {}
+        _ = states.wait_for(|state| !state.may_wait_after(&written)) => {}
         // Without the agent, a proxy that restarts has only the cache.
         _ = channel.wait_for(Option::is_none) => {}
     }

@@ -63,6 +63,8 @@ pub(crate) struct ExportedState {
     workload: Option<Arc<Workload>>,
     /// The resources of the kind `Service`, decoded.
     services: OrdMap<ServiceName, Arc<Service>>,
+    /// Whether the client gets all services, and so refuses those that it does not know.
+    has_all_services: bool,
 }
 
 impl ExportedState {
@@ -76,12 +78,16 @@ impl ExportedState {
         self.kinds.iter().map(|(_, received)| received.by_name.len()).sum()
     }
 
-    /// Whether pods have come or gone at most, so that the earlier state grants no access that this one does not.
-    pub(crate) fn has_only_other_endpoints_than(&self, before: &Self) -> bool {
+    /// Whether this state may wait to replace an earlier one in the cache, because that grants no access that this one does
+    /// not. Pods may have come or gone, and a client that refuses unknown services may have new ones.
+    pub(crate) fn may_wait_after(&self, before: &Self) -> bool {
         let is_harmless = |(kind, old): &(Kind, ReceivedResources), (other_kind, new): &(Kind, ReceivedResources)| {
             let is_in_both = |name: &String| old.by_name.contains_key(name) && new.by_name.contains_key(name);
+            let is_new = |name: &String| !old.by_name.contains_key(name);
+
             kind == other_kind
                 && changed_shared_keys(&old.by_name, &new.by_name).into_iter().all(|name| match kind {
+                    Kind::Service if is_new(name) => self.has_all_services,
                     Kind::Service => name.parse().is_ok_and(|name: ServiceName| {
                         let both = before.services.get(&name).zip(self.services.get(&name));
                         both.is_some_and(|(old, new)| {
@@ -89,6 +95,7 @@ impl ExportedState {
                         })
                     }),
                     Kind::Address => !is_in_both(name),
+                    Kind::HostEntry => is_new(name),
                     _ => false,
                 })
         };
@@ -290,7 +297,8 @@ impl Session {
         let kinds = complete.map(|kind| (*kind, self.received.get(kind).cloned().unwrap_or_default())).collect();
         let (revision, workload) = (self.state.view.revision, self.state.view.workload.clone());
         let services = self.state.view.services.clone();
-        ExportedState { revision, kinds, absent: self.state.absent.clone(), workload, services }
+        let has_all_services = Kind::Service.is_wildcard_for(self.node.role);
+        ExportedState { revision, kinds, absent: self.state.absent.clone(), workload, services, has_all_services }
     }
 
     /// Restores what [`Session::export`] gave; whatever does not decode is left out and returned.

@@ -154,8 +154,11 @@ fn only_a_change_of_pods_may_wait_for_the_cache() {
             api::discovery::Service { endpoints: vec![pod], export: Some(Default::default()), ..service("a", 1) };
         let first = cached(1, Some(&a));
         edit(&mut a);
-        assert_eq!(cached(2, Some(&a)).has_only_other_endpoints_than(&first), may_wait, "edit {index}");
-        assert!(!cached(3, None).has_only_other_endpoints_than(&first));
+        assert_eq!(cached(2, Some(&a)).may_wait_after(&first), may_wait, "edit {index}");
+
+        let without = cached(3, None);
+        assert!(!without.may_wait_after(&first), "the service goes");
+        assert!(cached(4, Some(&a)).may_wait_after(&without), "the service comes");
     }
 }
 
