@@ -83,14 +83,16 @@ pub(crate) async fn run(client: Client, sources: StatusSources, shutdown: Cancel
     let work = async {
         let mut due = Instant::now();
         loop {
+            // One change reaches most sources in turn. Once a round is near, the others need not wake this task.
+            let is_near = due <= Instant::now() + SETTLE_TIME;
             tokio::select! {
-                changed = reporter.sources.changed() => {
+                changed = reporter.sources.changed(), if !is_near => {
                     if changed.is_err() {
                         return;
                     }
                     due = due.min(Instant::now() + SETTLE_TIME);
                 }
-                Ok(()) = reporter.analysis.changed() => due = due.min(Instant::now() + SETTLE_TIME),
+                Ok(()) = reporter.analysis.changed(), if !is_near => due = due.min(Instant::now() + SETTLE_TIME),
                 () = tokio::time::sleep_until(due) => due = Box::pin(reporter.reconcile()).await,
             }
         }
@@ -103,6 +105,15 @@ pub(crate) async fn run(client: Client, sources: StatusSources, shutdown: Cancel
 }
 
 impl StatusSources {
+    fn mark_unchanged(&mut self) {
+        self.in_force.mark_unchanged();
+        self.objects.mark_unchanged();
+        self.local.mark_unchanged();
+        self.signed_exports.mark_unchanged();
+        self.facts.mark_unchanged();
+        self.may_write.mark_unchanged();
+    }
+
     async fn changed(&mut self) -> Result<(), watch::error::RecvError> {
         tokio::select! {
             changed = self.in_force.changed() => changed,
@@ -142,8 +153,11 @@ impl Reporter {
     async fn reconcile(&mut self) -> Instant {
         let now = Instant::now();
         let later = now + RESYNC_INTERVAL;
-        let in_force = self.sources.in_force.borrow_and_update().clone();
-        if !*self.sources.may_write.borrow_and_update() {
+        self.sources.mark_unchanged();
+        self.analysis.mark_unchanged();
+
+        let in_force = self.sources.in_force.borrow().clone();
+        if !*self.sources.may_write.borrow() {
             // Another agent writes from now on: what is known here becomes outdated.
             (self.known, self.last) = (None, None);
             return later;

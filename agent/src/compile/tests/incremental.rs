@@ -129,7 +129,9 @@ impl Cluster {
         self.analyzer.update(input_of(&whole));
         let fresh = Analyzer::new(whole.config().clone(), input_of(&whole), Gaps::default());
         let reject = |_: &_| Err("expired".to_owned());
-        assert_eq!(self.analyzer.findings(reject), fresh.findings(reject));
+        let members = Arc::new(whole.members());
+        self.analyzer = self.analyzer.clone().with_members(Arc::clone(&members));
+        assert_eq!(self.analyzer.findings(reject), fresh.clone().with_members(members).findings(reject));
         assert_eq!(self.analyzer.graph().size(), fresh.graph().size(), "nothing remains of earlier versions");
         recompiled
     }

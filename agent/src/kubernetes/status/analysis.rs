@@ -19,6 +19,8 @@ use crate::work::{and_free_memory, pause_until};
 const PAUSE_FACTOR: u32 = 9;
 /// The shortest pause.
 const MIN_PAUSE: Duration = Duration::from_millis(250);
+/// How long a change waits for its analysis if no object of the configuration has changed. Pods come and go all the time.
+const PODS_DELAY: Duration = Duration::from_secs(2);
 /// How often an unchanged configuration is analyzed, because certificates expire.
 const INTERVAL: Duration = Duration::from_secs(600);
 
@@ -28,6 +30,7 @@ pub(super) async fn run(mut in_force: watch::Receiver<Option<Arc<InForce>>>, res
     loop {
         let began = Instant::now();
         let newest = in_force.borrow_and_update().clone().unwrap_or_default();
+        let analyzed = newest.inventory.manifests.clone();
         let work =
             spawn_blocking(move || (and_free_memory(|| analyze(&newest, &mut checks, SystemTime::now())), checks));
         let analysis;
@@ -37,6 +40,12 @@ pub(super) async fn run(mut in_force: watch::Receiver<Option<Arc<InForce>>>, res
         }
         let paused_until = Instant::now() + (began.elapsed() * PAUSE_FACTOR).max(MIN_PAUSE);
         if let Ok(Err(_)) = timeout(INTERVAL, in_force.changed()).await {
+            return;
+        }
+
+        let is_reconfigured =
+            |next: &Option<Arc<InForce>>| next.as_ref().is_some_and(|it| it.inventory.manifests != analyzed);
+        if let Ok(Err(_)) = timeout(PODS_DELAY, in_force.wait_for(is_reconfigured)).await {
             return;
         }
         pause_until(paused_until).await;

@@ -48,7 +48,7 @@ impl InForce {
     }
 
     /// Brings the shared analyzer to this version, and returns a copy of it. Blocking.
-    pub(super) fn analyzed(&self) -> Option<Analyzer> {
+    pub(crate) fn analyzed(&self) -> Option<Analyzer> {
         let input = SharedInput {
             manifests: self.inventory.manifests.clone(),
             local: Arc::clone(&self.local),
@@ -66,6 +66,6 @@ impl InForce {
                 Analyzer::new(self.compiler.clone().unwrap_or_else(|| Compiler::new(&input)), input, Gaps::default())
             }
         };
-        Some(shared.insert(analyzer).clone().with_members(Arc::clone(&self.members)))
+        Some(shared.insert(analyzer.with_members(Arc::clone(&self.members))).clone())
     }
 }

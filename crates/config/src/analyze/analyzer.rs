@@ -8,7 +8,7 @@ use mesh::model::Secret;
 use super::checks;
 use super::credentials::{KEY_PAIRS, rejected};
 use super::excerpt::Gaps;
-use super::members::{self, KnownNames, Members};
+use super::members::{CheckedNames, KnownNames, Members};
 use crate::compile::Compiler;
 use crate::compile::configured::{Changed, Configured};
 use crate::finding::{Finding, codes};
@@ -25,13 +25,15 @@ pub struct Analyzer {
     input: SharedInput,
     gaps: Arc<Gaps>,
     members: Arc<Members>,
+    /// The members are no input of the computations, so their check is kept here. It may be of an earlier input.
+    checked_names: Option<CheckedNames>,
 }
 
 impl Analyzer {
     /// Analyzes a cluster. It shares what `compiler` has compiled of it.
     pub fn new(mut compiler: Compiler, input: SharedInput, gaps: Gaps) -> Self {
         compiler.update(&input);
-        let mut analyzer = Self { compiler, input, gaps: Arc::new(gaps), members: Arc::default() };
+        let mut analyzer = Self { compiler, input, gaps: Arc::new(gaps), members: Arc::default(), checked_names: None };
         analyzer.settle(&analyzer.compiler.store.subjects());
         analyzer
     }
@@ -41,10 +43,13 @@ impl Analyzer {
         Self::new(Compiler::new(&input), input, gaps.clone())
     }
 
-    /// Sets the members with which the names of clusters and trust domains are compared.
+    /// Sets the members with which the names of clusters and trust domains are compared. While they stay the same, later
+    /// findings compare only the names in the objects that have changed since this call.
     #[must_use]
-    pub fn with_members(self, members: Arc<Members>) -> Self {
-        Self { members, ..self }
+    pub fn with_members(mut self, members: Arc<Members>) -> Self {
+        self.members = members;
+        self.checked_names = (!self.members.is_complete).then(|| self.check_names());
+        self
     }
 
     /// Checks what depends on the difference from the previous input.
@@ -60,7 +65,7 @@ impl Analyzer {
         for finding in rejected(&KEY_PAIRS.unsorted(self.compiler.graph(), &()), check, &all) {
             all.add(Arc::new(finding));
         }
-        self.unknown_members().into_iter().for_each(|finding| all.add(Arc::new(finding)));
+        self.check_names().findings().into_iter().for_each(|finding| all.add(Arc::new(finding)));
         all
     }
 
@@ -100,21 +105,15 @@ impl Analyzer {
     /// The findings without a check of key pairs, sorted. Those that the gaps explain are only remarks.
     pub(super) fn excused_findings(&self) -> Vec<Finding> {
         let mut findings = Vec::from_iter(self.configured().findings.iter().cloned());
-        findings.extend(self.unknown_members());
+        findings.extend(self.check_names().findings());
         self.gaps.excuse(&self.input.manifests, &mut findings);
         findings.sort();
         findings.dedup();
         findings
     }
 
-    /// The members are no input of the computations, so these findings are not kept between versions.
-    fn unknown_members(&self) -> Vec<Finding> {
-        let names = self.known_names();
-        members::KINDS
-            .iter()
-            .flat_map(|kind| self.input.manifests.of_kind(*kind))
-            .flat_map(|it| names.check(it))
-            .collect()
+    fn check_names(&self) -> CheckedNames {
+        CheckedNames::new(self.checked_names.as_ref(), &self.input, &self.members, &self.known_names())
     }
 
     fn known_names(&self) -> KnownNames<'_> {

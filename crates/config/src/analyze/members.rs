@@ -1,5 +1,6 @@
 //! Names of clusters and trust domains that no known member has. They are misspelled, or their member joins later.
 
+mod checked;
 mod references;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,7 +13,7 @@ use crate::finding::{Finding, codes};
 use crate::mesh_config::MeshConfig;
 use crate::object::{finding, reference_of};
 
-pub(super) use references::KINDS;
+pub(super) use checked::CheckedNames;
 
 /// What is known about the members of a mesh.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -44,6 +44,29 @@ fn a_policy_has_a_finding_while_it_selects_no_pod() {
 }
 
 #[test]
+fn a_misspelled_member_follows_both_the_objects_and_the_members() {
+    let analyzer = Arc::default();
+    let is_reported = |domain: &str, members: &[&str]| {
+        let policy = POLICY
+            .replace("rules: [{", &format!("rules: [{{from: [{{source: {{principals: [{domain}/ns/a/sa/a]}}}}], "));
+        let trust_domains =
+            members.iter().map(|it| (it.parse().unwrap(), format!("{it}.demo").parse().unwrap())).collect();
+        let members = Arc::new(config::analyze::Members { trust_domains, is_complete: false });
+        let in_force = InForce { members, analyzer: Arc::clone(&analyzer), ..cluster(&policy, "pay") };
+
+        let analysis = analysis::analyze(&in_force, &mut Default::default(), std::time::UNIX_EPOCH);
+        analysis.findings.iter().any(|it| it.code == config::analyze::codes::UNKNOWN_MEMBER)
+    };
+
+    assert!(!is_reported("north.demo", &["north"]));
+    assert!(is_reported("norht.demo", &["north"]));
+    assert!(is_reported("norht.demo", &["north"]), "nothing has changed");
+    assert!(!is_reported("norht.demo", &["north", "norht"]));
+    assert!(is_reported("norht.demo", &["north"]));
+    assert!(!is_reported("north.demo", &["north"]));
+}
+
+#[test]
 fn an_object_is_programmed_before_its_analysis_and_does_not_claim_to_have_no_findings() {
     let first = cluster(POLICY, "pay");
     let inputs = Inputs {

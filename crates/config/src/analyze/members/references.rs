@@ -7,7 +7,7 @@ use federation_crds::{EXPORT_TO_ANNOTATION, Kind, Manifest, export_to};
 use mesh::model::{CLUSTER_LABEL, Labels};
 
 /// The kinds that have such fields.
-pub(in crate::analyze) const KINDS: [Kind; 5] = [
+pub(super) const KINDS: [Kind; 5] = [
     Kind::AuthorizationPolicy,
     Kind::ClusterTrafficPolicy,
     Kind::ServiceExport,
