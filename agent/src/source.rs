@@ -19,6 +19,7 @@ use config::resolve::lost::Losses;
 use config::{DeclaredSlices, LocalCluster, SharedInventory};
 use federation_crds::{Manifest, ManifestKey};
 use file_changes::FileChanges;
+use imbl::OrdMap;
 use mesh::CollectTree as _;
 use mesh::model::{ServiceName, TrustDomain, changed_keys};
 use telemetry::until;
@@ -45,7 +46,7 @@ pub struct Content {
     /// The east-west gateways.
     pub gateways: Vec<GatewayConfig>,
     /// Clusterset addresses that the cluster allocated itself. Other services have those of the hub.
-    pub addresses: Arc<BTreeMap<ServiceName, Vec<IpAddr>>>,
+    pub addresses: Arc<OrdMap<ServiceName, Vec<IpAddr>>>,
     /// Whether the pods are up to date.
     pub pod_contact: PodContact,
 }

@@ -34,11 +34,12 @@ impl Changes {
             changes.add_local(&nothing, after);
             changes.add_remote(&nothing, after);
         }
-        changes.services.extend(changed_shared_keys(&before.addresses, &after.addresses).into_iter().cloned());
-        if !Arc::ptr_eq(&before.content.addresses, &after.content.addresses) {
-            let allocated = changed_keys(&before.content.addresses, &after.content.addresses);
-            changes.services.extend(allocated.into_iter().cloned());
-        }
+
+        let allocated = [
+            changed_shared_keys(&before.addresses, &after.addresses),
+            changed_shared_keys(&before.content.addresses, &after.content.addresses),
+        ];
+        changes.services.extend(allocated.into_iter().flatten().cloned());
         changes
     }
 

@@ -44,7 +44,7 @@ use diff::{Change, diff, postpone_statuses};
 pub(crate) use objects::{FIELD_MANAGER, MANAGED_BY, labels};
 use objects::{Part, PartKey, SERVICE_NAME, service_of};
 pub(crate) use observed::ClustersetAddresses;
-use observed::Observed;
+use observed::{Observed, key_of};
 use services::ClustersetSources;
 use writer::{Resources, WatchEvent, Writer, watches};
 
@@ -97,16 +97,17 @@ pub(crate) async fn run(
             retries: Retries::default(),
             compared: None,
             outdated: Outdated::All,
-            are_addresses_outdated: true,
             reported: Vec::new(),
         };
         let mut resync_at = Instant::now() + RESYNC_INTERVAL;
         let mut paused_until = Instant::now();
         let mut due = Some(paused_until);
         loop {
+            // One change reaches most sources in turn. Once a round is near, the others need not wake this task.
+            let is_near = due.is_some_and(|due| due <= soonest(paused_until));
             tokio::select! {
                 Some(event) = events.next() => reconciler.handle_watch_event(event),
-                changed = reconciler.sources.changed() => if changed.is_err() { return },
+                changed = reconciler.sources.changed(), if !is_near => if changed.is_err() { return },
                 () = tokio::time::sleep_until(resync_at) => {
                     resync_at += RESYNC_INTERVAL;
                     events = watches(&client, &resources);
@@ -118,7 +119,7 @@ pub(crate) async fn run(
                     continue;
                 }
             }
-            let soon = (Instant::now() + SETTLE_TIME).max(paused_until);
+            let soon = soonest(paused_until);
             due = Some(due.map_or(soon, |due| due.min(soon)));
         }
     };
@@ -126,6 +127,11 @@ pub(crate) async fn run(
         () = shutdown.cancelled() => {}
         () = work => {}
     }
+}
+
+/// When a change that is noticed now is written.
+fn soonest(paused_until: Instant) -> Instant {
+    (Instant::now() + SETTLE_TIME).max(paused_until)
 }
 
 impl ImportSources {
@@ -172,7 +178,9 @@ impl AddressOutput {
         let is_first = !std::mem::replace(&mut self.is_sent, true);
         self.addresses.send_if_modified(|current| {
             let changed = **current != known;
-            *current = Arc::new(known);
+            if changed {
+                *current = Arc::new(known);
+            }
             changed || is_first
         });
     }
@@ -189,7 +197,6 @@ struct Reconciler {
     /// The sources of the last comparison.
     compared: Option<ClustersetSources>,
     outdated: Outdated,
-    are_addresses_outdated: bool,
     /// ServiceImports of others that were reported.
     reported: Vec<PartKey>,
 }
@@ -200,13 +207,11 @@ impl Reconciler {
             WatchEvent::Object(part, event) => {
                 let service = match &event {
                     Event::Apply(object) | Event::Delete(object) => {
-                        let key = PartKey::new(part, &object.namespace().unwrap_or_default(), &object.name_any());
-                        service_of(&key, object.labels().get(SERVICE_NAME).map(String::as_str))
+                        service_of(&key_of(part, object), object.labels().get(SERVICE_NAME).map(String::as_str))
                     }
                     Event::Init | Event::InitApply(_) | Event::InitDone => None,
                 };
                 self.outdated.extend([service]);
-                self.are_addresses_outdated |= part == Part::Service;
                 self.observed.handle_event(part, event);
             }
             WatchEvent::Namespace(event) => {
@@ -287,7 +292,6 @@ impl Reconciler {
     async fn write(&mut self, changes: Vec<(PartKey, Change)>) {
         let mut outcomes = self.writer.write_all(changes);
         while let Some((key, change, outcome)) = outcomes.next().await {
-            self.are_addresses_outdated |= key.part == Part::Service;
             match outcome {
                 Ok(object) => self.observed.handle_written(&key, object),
                 Err(error) => {
@@ -301,10 +305,7 @@ impl Reconciler {
     }
 
     fn publish_addresses(&mut self) {
-        if self.are_addresses_outdated
-            && let Some(known) = self.observed.addresses()
-        {
-            self.are_addresses_outdated = false;
+        if let Some(known) = self.observed.addresses() {
             self.addresses.publish(known);
         }
     }

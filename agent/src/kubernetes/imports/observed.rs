@@ -3,17 +3,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
+use imbl::OrdMap;
 use k8s_openapi::api::core::v1::Namespace;
+use kube::ResourceExt as _;
 use kube::api::{DynamicObject, PartialObjectMeta};
 use kube::runtime::watcher::Event;
-use mesh::CollectTree as _;
 use mesh::model::ServiceName;
 use serde_json::Value;
 
 use super::objects::{FIELD_MANAGER, Part, PartKey, SERVICE_NAME, derived_name, failover_prefix, is_ours};
 
 /// The clusterset addresses of services.
-pub(crate) type ClustersetAddresses = BTreeMap<ServiceName, Vec<IpAddr>>;
+pub(crate) type ClustersetAddresses = OrdMap<ServiceName, Vec<IpAddr>>;
 
 /// The objects of one watch.
 #[derive(Debug, Clone, PartialEq)]
@@ -70,6 +71,8 @@ pub(crate) struct Observed {
     services: Mirror<Value>,
     /// The EndpointSlices of the derived Services, and the failover slices.
     slices: Mirror<Value>,
+    /// The cluster IPs of the derived Services.
+    addresses: ClustersetAddresses,
 }
 
 impl Observed {
@@ -80,7 +83,17 @@ impl Observed {
 
     /// Applies an event of the watch on the objects of a part.
     pub(crate) fn handle_event(&mut self, part: Part, event: Event<DynamicObject>) {
-        self.mirror_mut(part).handle_event(event, read_object);
+        match event {
+            Event::Apply(object) => self.handle_written(&key_of(part, &object), Some(object)),
+            Event::Delete(object) => self.handle_written(&key_of(part, &object), None),
+            Event::InitDone if part == Part::Service => {
+                self.services.handle_event(event, read_object);
+                self.addresses = self.services.objects.iter().filter_map(|(at, it)| addresses_of(at, it)).collect();
+            }
+            Event::Init | Event::InitApply(_) | Event::InitDone => {
+                self.mirror_mut(part).handle_event(event, read_object)
+            }
+        }
     }
 
     /// Applies an event of the watch on namespaces.
@@ -95,9 +108,18 @@ impl Observed {
     pub(crate) fn handle_written(&mut self, key: &PartKey, object: Option<DynamicObject>) {
         let at = (key.namespace.clone(), key.name.clone());
         let objects = &mut self.mirror_mut(key.part).objects;
-        match object {
-            Some(object) => drop(objects.insert(at, read_object(object).2)),
-            None => drop(objects.remove(&at)),
+        let before = match object {
+            Some(object) => objects.insert(at.clone(), read_object(object).2),
+            None => objects.remove(&at),
+        };
+
+        if key.part == Part::Service {
+            let old = before.and_then(|it| addresses_of(&at, &it));
+            let new = self.services.objects.get(&at).and_then(|it| addresses_of(&at, it));
+            if old != new {
+                old.iter().for_each(|(service, _)| drop(self.addresses.remove(service)));
+                self.addresses.extend(new);
+            }
         }
     }
 
@@ -137,12 +159,7 @@ impl Observed {
 
     /// The clusterset addresses: the cluster IPs of the derived Services. `None` before they were listed.
     pub(crate) fn addresses(&self) -> Option<ClustersetAddresses> {
-        let address = |((namespace, _), object): (&(String, String), &Value)| {
-            let name = object["metadata"]["labels"][SERVICE_NAME].as_str()?;
-            let addresses = cluster_ips(object);
-            (!addresses.is_empty()).then_some((format!("{namespace}/{name}").parse().ok()?, addresses))
-        };
-        self.services.complete.then(|| self.services.objects.iter().filter_map(address).collect_tree())
+        self.services.complete.then(|| self.addresses.clone())
     }
 
     fn mirror(&self, part: Part) -> &Mirror<Value> {
@@ -160,6 +177,18 @@ impl Observed {
             Part::EndpointSlice => &mut self.slices,
         }
     }
+}
+
+/// The key of an object of a part.
+pub(super) fn key_of(part: Part, object: &DynamicObject) -> PartKey {
+    PartKey::new(part, &object.namespace().unwrap_or_default(), &object.name_any())
+}
+
+/// The service that a derived Service stands for, and its addresses. A copy under another name stands for none.
+fn addresses_of((namespace, name): &(String, String), object: &Value) -> Option<(ServiceName, Vec<IpAddr>)> {
+    let service = format!("{namespace}/{}", object["metadata"]["labels"][SERVICE_NAME].as_str()?).parse().ok()?;
+    let addresses = cluster_ips(object);
+    (!addresses.is_empty() && *name == derived_name(&service)).then_some((service, addresses))
 }
 
 /// The addresses of a Service, in the order in which the API server has them.

@@ -492,6 +492,9 @@ fn addresses_are_known_once_the_services_are_listed() {
     }
     observed.handle_event(Part::Service, Event::InitDone);
     let addresses = ["10.96.0.7", "fd00::7"].map(|address| address.parse().expect("an address"));
-    let expected = BTreeMap::from([("default/reviews".parse().expect("a name"), addresses.to_vec())]);
+    let expected = ClustersetAddresses::unit("default/reviews".parse().expect("a name"), addresses.to_vec());
     assert_eq!(observed.addresses(), Some(expected));
+
+    observed.handle_written(&PartKey::new(Part::Service, "default", &derived()), None);
+    assert_eq!(observed.addresses(), Some(ClustersetAddresses::new()));
 }

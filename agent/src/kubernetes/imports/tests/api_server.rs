@@ -26,6 +26,8 @@ type Key = (String, String, String);
 #[derive(Default)]
 pub(crate) struct State {
     pub(crate) objects: BTreeMap<Key, Value>,
+    /// The number of requests, including reads and watches.
+    pub(crate) requests: usize,
     /// Every write, such as `PATCH services default/web`.
     pub(crate) writes: Vec<String>,
     /// Versions whose CRDs are not installed.
@@ -98,6 +100,7 @@ impl ApiServer {
         let body = request.into_body().collect_bytes().await.expect("a body");
         let body: Value = serde_json::from_slice(&body).unwrap_or_default();
         let target = target(uri.path());
+        self.state().requests += 1;
         if query.contains("watch=true") {
             return Ok(Response::new(StreamBody::new(self.events(&target.key.0, &query))));
         }
@@ -190,7 +193,8 @@ impl State {
         }
         if plural == "services" {
             let address = known.as_ref().map(|known| known["spec"]["clusterIPs"].clone());
-            let address = address.unwrap_or_else(|| json!([format!("10.96.0.{}", self.history.len() + 1)]));
+            let number = self.history.len() + 1;
+            let address = address.unwrap_or_else(|| json!([format!("10.96.{}.{}", number / 256, number % 256)]));
             object["spec"]["clusterIPs"] = address;
         }
         // As the API server does, a write without a change makes no event.
@@ -248,11 +252,12 @@ fn target(path: &str) -> Target {
     Target { api_version: api[1..].join("/"), key, status: rest.last() == Some(&"status") }
 }
 
-/// Only the newest version of the kinds of the MCS API is served, and one group of Istio.
+/// Only the newest version of the kinds of the MCS API is served, and two kinds of Istio.
 fn discover(api_version: &str) -> (StatusCode, Value) {
     let kinds: &[(&str, &str)] = match api_version {
         "multicluster.x-k8s.io/v1beta1" => &[("ServiceImport", "serviceimports"), ("ServiceExport", "serviceexports")],
         "networking.istio.io/v1" => &[("VirtualService", "virtualservices")],
+        "security.istio.io/v1" => &[("AuthorizationPolicy", "authorizationpolicies")],
         _ => return not_found(),
     };
     let resource = |(kind, plural): &(&str, &str)| json!({"name": plural, "singularName": "", "namespaced": true, "kind": kind, "verbs": ["list", "patch", "watch"]});

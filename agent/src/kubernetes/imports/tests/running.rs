@@ -100,7 +100,7 @@ async fn an_export_becomes_reachable_and_its_withdrawal_removes_everything() {
     running.server.wait_for("an import", is_imported).await;
     let import = running.server.state().get("serviceimports", "reviews").clone();
     let addresses = running.addresses.wait_for(|addresses| !addresses.is_empty()).await.expect("running").clone();
-    let (name, known) = addresses.first_key_value().expect("one");
+    let (name, known) = addresses.get_min().expect("one");
     assert_eq!((name.to_string(), json!(known)), ("default/reviews".into(), import["spec"]["ips"].clone()));
 
     // Nothing happens, so nothing is written, whatever the time.

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
+use imbl::OrdMap;
 use mesh::CollectTree as _;
 use mesh::model::{ServiceName, may_gateways_dial};
 
@@ -31,7 +32,7 @@ pub struct MeshAddresses<'a> {
     /// The addresses of the east-west gateways.
     pub gateways: &'a [IpAddr],
     /// The clusterset addresses that Kubernetes has allocated.
-    pub imports: &'a BTreeMap<ServiceName, Vec<IpAddr>>,
+    pub imports: &'a OrdMap<ServiceName, Vec<IpAddr>>,
 }
 
 /// Returns a copy of the cluster in which the exported hosts have the addresses from `answers`. `declared` is the

@@ -48,7 +48,7 @@ fn ip(text: &str) -> IpAddr {
 fn answered(addresses: &[&str], failure: Option<&str>) -> (HostStatus, Endpoint) {
     let answer =
         HostAnswer { addresses: addresses.iter().map(|it| ip(it)).collect(), failure: failure.map(Into::into) };
-    let imports = BTreeMap::from([(db(), vec![ip("10.96.0.9")])]);
+    let imports = imbl::OrdMap::unit(db(), vec![ip("10.96.0.9")]);
     let mesh = MeshAddresses { gateways: &[ip("10.1.0.2")], imports: &imports };
 
     let local = with_host_answers(&local(MANIFESTS), &[("db.example.com".to_owned(), answer)].into(), mesh);
