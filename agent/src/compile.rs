@@ -117,6 +117,11 @@ impl Compiler {
         &self.snapshot
     }
 
+    /// What the snapshot was compiled from.
+    pub(crate) fn sources(&self) -> &Sources {
+        &self.sources
+    }
+
     /// The services that other clusters export to this one.
     pub(crate) fn imported(&self) -> OrdMap<ServiceName, ImportedService> {
         self.imported.clone()

@@ -11,6 +11,7 @@ pub(crate) mod conditions;
 mod export_set;
 mod global_positions;
 mod groups;
+pub(crate) mod hub_usage;
 mod outbox;
 pub(crate) mod planner;
 mod pod_range;

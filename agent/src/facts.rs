@@ -10,19 +10,20 @@ mod import;
 mod importer;
 mod mirror;
 pub(crate) mod pods;
+pub(crate) mod stored;
 mod unread;
 mod unstored;
+mod updates;
 pub(crate) mod versions;
+mod writer;
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
 
 use hub_client::LastScope;
 use mesh::model::ClusterName;
 use serde::{Deserialize, Serialize};
 
-use crate::imports::{AcceptedFacts, FactRefusal, store};
-use crate::state::{self, StateError};
+use crate::imports::{AcceptedFacts, FactRefusal};
 use addresses::{Addresses, UnusedAddresses};
 use draining::DrainProgress;
 use history::History;
@@ -30,6 +31,9 @@ pub(crate) use import::import;
 pub(crate) use importer::Importer;
 pub(crate) use mirror::HubMirror;
 use mirror::LastRead;
+pub(crate) use stored::load;
+#[cfg(test)]
+pub(crate) use stored::save;
 
 /// A rejection, with the hub's revision of the rejected fact.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -58,6 +62,12 @@ impl RemoteFacts {
     pub(crate) fn configures_like(&self, other: &Self) -> bool {
         self.accepted == other.accepted && self.hub_facts == other.hub_facts && self.own_scope == other.own_scope
     }
+
+    /// The number of entries in the largest of their files.
+    fn count(&self) -> usize {
+        let exports = self.accepted.members.values().map(|member| member.exports.len());
+        exports.sum::<usize>().max(self.hub_facts.addresses.len())
+    }
 }
 
 /// Unsigned facts of the hub itself.
@@ -85,60 +95,6 @@ impl HubFacts {
     }
 }
 
-fn imports_path(data_dir: &Path) -> PathBuf {
-    data_dir.join("state/imports.json")
-}
-
-fn hub_facts_path(data_dir: &Path) -> PathBuf {
-    data_dir.join("state/hub.json")
-}
-
-fn history_path(data_dir: &Path) -> PathBuf {
-    data_dir.join("state/history.json")
-}
-
-fn unused_addresses_path(data_dir: &Path) -> PathBuf {
-    data_dir.join("state/unused-addresses.json")
-}
-
-/// The files that [`load`] reads.
-fn paths(data_dir: &Path) -> [PathBuf; 5] {
-    [imports_path, hub_facts_path, history_path, unused_addresses_path, LastScope::path].map(|path| path(data_dir))
-}
-
-/// Writes what changed, or everything if it is not known what the files have. Blocking.
-pub(crate) fn save(data_dir: &Path, before: Option<&RemoteFacts>, facts: &RemoteFacts) -> Result<(), StateError> {
-    if before.is_none_or(|before| facts.history != before.history) {
-        state::write(&history_path(data_dir), &facts.history)?;
-    }
-    if before.is_none_or(|before| facts.accepted != before.accepted) {
-        store::save(&imports_path(data_dir), &facts.accepted)?;
-    }
-    if before.is_none_or(|before| facts.hub_facts != before.hub_facts) {
-        state::write(&hub_facts_path(data_dir), &facts.hub_facts)?;
-    }
-    if before.is_none_or(|before| facts.unused_addresses != before.unused_addresses) {
-        state::write(&unused_addresses_path(data_dir), &facts.unused_addresses)?;
-    }
-
-    let scope_path = LastScope::path(data_dir);
-    let needs_file = facts.own_scope.scope.is_some() || scope_path.exists();
-    if needs_file && before.is_none_or(|before| facts.own_scope != before.own_scope) {
-        state::write(&scope_path, &facts.own_scope)?;
-    }
-    Ok(())
-}
-
-/// The facts that were accepted when the agent last ran.
-pub(crate) fn load(data_dir: &Path) -> Result<RemoteFacts, StateError> {
-    let accepted = store::load(&imports_path(data_dir))?;
-    let hub_facts = state::read(&hub_facts_path(data_dir))?.unwrap_or_default();
-    let history = state::read(&history_path(data_dir))?.unwrap_or_default();
-    let unused_addresses = state::read(&unused_addresses_path(data_dir))?.unwrap_or_default();
-    let own_scope = state::read(&LastScope::path(data_dir))?.unwrap_or_default();
-    Ok(RemoteFacts { accepted, hub_facts, history, unused_addresses, own_scope, ..RemoteFacts::default() })
-}
-
 #[cfg(test)]
 pub(crate) mod tests {
     use std::sync::Arc;
@@ -147,7 +103,9 @@ pub(crate) mod tests {
     use prost::Message;
 
     use super::import::present_keys;
+    use super::stored::imports_path;
     use super::*;
+    use crate::imports::store;
     use crate::imports::tests::{Signer, policy};
 
     pub(crate) fn resource(kind: Kind, cluster: &str, name: &str, value: &impl Message) -> Resource {

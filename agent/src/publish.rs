@@ -276,7 +276,6 @@ impl Publisher {
         self.authority.mark_unchanged();
         self.is_rotated = false;
         let (sources, content) = (self.sources(&from), &from.content);
-        let mesh = sources.mesh.clone();
         let listeners = Arc::clone(&self.listeners);
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
         let mut allocate = move |wanted: &_| listeners.lock().allocate(wanted, now);
@@ -303,18 +302,8 @@ impl Publisher {
             compiler.snapshot().clone()
         });
         let revision = self.snapshots.borrow().as_ref().map_or(0, |snapshot| snapshot.revision);
-        let in_force = InForce {
-            revision,
-            inventory: Arc::clone(&content.inventory),
-            findings: configured.findings.clone(),
-            local: Arc::clone(&content.local),
-            imported: compiler.imported(),
-            members: Arc::new(compiler.members()),
-            mesh: Some(mesh),
-            gateway_api: Arc::clone(&configured.gateway_api),
-            compiler: Some(compiler.config().clone()),
-            analyzer: self.compiled.borrow().as_ref().map(|it| Arc::clone(&it.analyzer)).unwrap_or_default(),
-        };
+        let analyzer = self.compiled.borrow().as_ref().map(|it| Arc::clone(&it.analyzer)).unwrap_or_default();
+        let in_force = InForce { revision, analyzer, ..in_force(&compiler) };
         self.compiled.send_replace(Some(Arc::new(in_force)));
         // After the snapshot: a file that is listed here is in effect there.
         self.in_force.send_if_modified(|current| {
@@ -336,6 +325,24 @@ impl Publisher {
             self.metrics.revision(snapshot.revision);
             self.snapshots.send_replace(Some(Arc::new(snapshot)));
         }
+    }
+}
+
+/// What a compiler has put into force, at revision 0 and without an analysis.
+pub(crate) fn in_force(compiler: &Compiler) -> InForce {
+    let Sources { content, mesh, .. } = compiler.sources();
+    let configured = compiler.config().configured();
+    InForce {
+        revision: 0,
+        inventory: Arc::clone(&content.inventory),
+        findings: configured.findings.clone(),
+        local: Arc::clone(&content.local),
+        imported: compiler.imported(),
+        members: Arc::new(compiler.members()),
+        mesh: Some(mesh.clone()),
+        gateway_api: Arc::clone(&configured.gateway_api),
+        compiler: Some(compiler.config().clone()),
+        analyzer: Arc::default(),
     }
 }
 

@@ -93,7 +93,7 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
     let credentials = revocations::enforcing(&owned.credentials, wiring.receivers.trust.clone());
     config_tasks::start_publisher(&wiring, senders.publisher, owned.allocators);
     let traffic = RecentTraffic::new(config.cluster.clone());
-    let hub_answers = hub_tasks::start(&wiring, senders.hub, traffic.reach(), server.clients());
+    let hub_answers = hub_tasks::start(&wiring, senders.hub, traffic.reach(), server.clients(), &shutdown);
     cluster.iter().for_each(|cluster| cluster.start_serving(hub_answers.clone()));
     telemetry::spawn(wiring.stop.clone().run_until_cancelled_owned(sendable(rotator.run(Instant::now()))));
 

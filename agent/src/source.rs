@@ -7,6 +7,7 @@ mod directory;
 mod file;
 mod files;
 mod record;
+mod updates;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;

@@ -1,9 +1,10 @@
-//! Small files under `data_dir`: replaced whole, fsynced, private, [`versioned`].
+//! Small files under `data_dir`: replaced whole, fsynced, private, [`versioned`]. A large one has a file of [`updates`].
 //!
 //! Where the machine's disk does not outlive the agent, the directory has a [`Replica`]: [`write`] stores there first, so
 //! whatever is on disk, and so may be used, is stored.
 
 pub(crate) mod failures;
+pub(crate) mod updates;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -161,6 +162,18 @@ pub(crate) fn write_or_reload<T: Serialize + DeserializeOwned>(path: &Path, valu
     match write(path, &value) {
         Err(error) if error.is_superseded() => Ok(read(path)?.unwrap_or(value)),
         written => written.map(|()| value),
+    }
+}
+
+/// Removes a file, if there is one, from a directory without a replica. Blocking.
+pub(crate) fn remove_local(path: &Path) -> Result<(), StateError> {
+    failures::record(path, None);
+    match std::fs::remove_file(path) {
+        Err(source) if source.kind() != std::io::ErrorKind::NotFound => {
+            let source = identity::files::FileError { action: "remove", path: path.to_owned(), source };
+            Err(StateError::Write { path: path.to_owned(), source })
+        }
+        _ => Ok(()),
     }
 }
 

@@ -11,14 +11,6 @@ const LARGE_WORK: Duration = Duration::from_millis(100);
 pub(crate) const IDLE_TICK: Duration = Duration::from_secs(2);
 /// How often it checks while time alone changes something, as during a drain.
 pub(crate) const BUSY_TICK: Duration = Duration::from_millis(500);
-/// See [`write_delay`].
-const WRITE_DELAY_PER_OBJECT: Duration = Duration::from_millis(10);
-
-/// How long a change that grants and removes no access may wait to be written to a file with so many objects. It grows
-/// with the file, so that such changes cost a large cluster no more in each second than a small one.
-pub(crate) fn write_delay(objects: usize) -> Duration {
-    WRITE_DELAY_PER_OBJECT.saturating_mul(objects.try_into().unwrap_or(u32::MAX))
-}
 
 /// Waits for the end of a pause. Call it once there is work, so that a single change sets no timer.
 pub(crate) async fn pause_until(end: Instant) {

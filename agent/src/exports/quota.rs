@@ -1,15 +1,14 @@
 //! Holds back the exports of a namespace that has its share of the cluster's quota. Pure.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use api::hub::{ClusterQuota, Key, Kind, Operation, operation};
-use mesh::CollectTree as _;
+use api::hub::{ClusterQuota, Kind, Operation, operation};
 use mesh::model::{ClusterName, ServiceName};
 
 use super::export_set::{ExportSet, stored_size};
+use super::hub_usage::HubUsage;
 use super::{ExportChange, name_of};
 use crate::facts::HubMirror;
-use crate::shares::Shares;
 
 /// Bytes of signed exports that fit the agent's state on Kubernetes, whatever the hub takes.
 const STORED_BYTES: u64 = 20 << 20;
@@ -20,46 +19,6 @@ pub(super) type Reasons = BTreeMap<ServiceName, String>;
 /// Whether an operation adds an export.
 pub(super) fn adds_export(operation: &Operation, cluster: &ClusterName, mirror: &HubMirror) -> bool {
     written(operation).is_some_and(|(name, _)| mirror.get(Kind::Export, cluster, &name.to_string()).is_none())
-}
-
-/// What the namespaces of a cluster have in the hub.
-#[derive(Default)]
-pub(super) struct HubUsage {
-    mirror: HubMirror,
-    exports: Shares,
-    bytes: Shares,
-}
-
-impl HubUsage {
-    /// Continues with another version of the mirror.
-    pub(super) fn follow(&mut self, cluster: &ClusterName, mirror: &HubMirror) {
-        let before = std::mem::replace(&mut self.mirror, mirror.clone());
-        let is_own_export = |key: &&Key| key.kind() == Kind::Export && key.cluster == cluster.as_str();
-        for key in mirror.changed_since(&before).filter(is_own_export) {
-            let namespace = namespace_of(&key.name);
-            if let Some(old) = before.get(Kind::Export, cluster, &key.name) {
-                self.exports.remove(namespace, 1);
-                self.bytes.remove(namespace, old.value.len() as u64);
-            }
-            if let Some(new) = mirror.get(Kind::Export, cluster, &key.name) {
-                self.exports.add(namespace, 1);
-                self.bytes.add(namespace, new.value.len() as u64);
-            }
-        }
-    }
-}
-
-/// The addresses of each namespace. The hub does not say whom it counts an address against, so one that no other cluster
-/// uses is taken for ours.
-fn own_addresses(cluster: &ClusterName, mirror: &HubMirror) -> Shares {
-    let of_others = mirror.of_kind(Kind::Export).filter(|(key, _)| key.cluster != cluster.as_str());
-    let of_others: BTreeSet<&str> = of_others.map(|(key, _)| key.name.as_str()).collect_tree();
-
-    let mut addresses = Shares::default();
-    for (key, _) in mirror.of_kind(Kind::Address).filter(|(key, _)| !of_others.contains(key.name.as_str())) {
-        addresses.add(namespace_of(&key.name), 1);
-    }
-    addresses
 }
 
 /// Removes the writes that would take a namespace beyond its share of exports, bytes or addresses.
@@ -73,10 +32,7 @@ pub(super) fn hold_back_writes(
     let (Some(limit), Some(used), false) = (quota.limit, quota.used, operations.is_empty()) else { return reasons };
     let mirror = &usage.mirror;
 
-    let needs_address =
-        operations.iter().filter_map(written).any(|(name, _)| mirror.address(&name.to_string()).is_none());
-    let addresses = if needs_address { own_addresses(cluster, mirror) } else { Shares::default() };
-    let mut addresses = addresses.limited_to(limit.addresses);
+    let mut addresses = usage.addresses.limited_to(limit.addresses);
     let mut exports = usage.exports.limited_to(limit.exports);
     let mut bytes = usage.bytes.limited_to(limit.bytes);
     bytes.raise_total(used.bytes);
@@ -141,10 +97,6 @@ fn written(operation: &Operation) -> Option<(ServiceName, usize)> {
     let Some(operation::Operation::Put(put)) = &operation.operation else { return None };
     let key = put.key.as_ref().filter(|key| key.kind() == Kind::Export)?;
     Some((key.name.parse().ok()?, put.value.len()))
-}
-
-fn namespace_of(name: &str) -> &str {
-    name.split('/').next().unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -15,10 +15,11 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use super::hub_usage::HubUsage;
 use super::outbox::{Outbox, Subject};
 use super::planner::{COUNT_UPDATE_INTERVAL, Planner, Round};
 use super::pod_range::RangeClaim;
-use super::quota::{self, HubUsage, Reasons};
+use super::quota::{self, Reasons};
 use super::refused::RefusedExports;
 use super::saver::Saver;
 use super::signed_exports::{SignedExports, SignedExportsError};

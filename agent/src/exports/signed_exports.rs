@@ -81,8 +81,14 @@ impl SignedExports {
     }
 
     fn put_export(&mut self, name: ServiceName, fact: SignedFact<Export>) {
-        self.main_file.note_export(&name, self.exports.get(&name), &fact.value);
+        self.main_file.note_export(&name, self.exports.get(&name), Some(&fact.value));
         self.exports.insert(name, fact);
+    }
+
+    /// Returns whether there was such an export.
+    fn remove_export(&mut self, name: &ServiceName) -> bool {
+        self.main_file.note_export(name, self.exports.get(name), None);
+        self.exports.remove(name)
     }
 
     fn put_gateways(&mut self, fact: SignedFact<GatewaySet>) {
@@ -106,10 +112,7 @@ impl SignedExports {
                     let signed = sign(ca, FactKind::Export, value.encode_to_vec())?;
                     self.put_export(name, SignedFact { signed, value });
                 }
-                ExportChange::Withdraw(name) => {
-                    self.withdrawals += usize::from(self.exports.remove(&name));
-                    self.main_file = MainFile::Outdated;
-                }
+                ExportChange::Withdraw(name) => self.withdrawals += usize::from(self.remove_export(&name)),
             }
         }
         Ok(())

@@ -8,9 +8,8 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use api::hub::Address;
-use imbl::OrdMap;
-use mesh::CollectTree as _;
-use mesh::model::ServiceName;
+use imbl::{OrdMap, OrdSet};
+use mesh::model::{ServiceName, changed_shared_keys};
 use prost::Message;
 use serde::{Deserialize, Serialize};
 
@@ -63,9 +62,36 @@ impl UnusedAddresses {
     }
 }
 
+/// The addresses of all services as a set, so that a new one is not compared with each.
+#[derive(Debug, Clone, Default)]
+pub(super) struct TakenAddresses {
+    /// What the set was made from.
+    known: Addresses,
+    set: OrdSet<IpAddr>,
+}
+
+impl TakenAddresses {
+    /// Continues with other addresses.
+    fn follow(&mut self, known: &Addresses) {
+        let before = std::mem::replace(&mut self.known, known.clone());
+        let changed = changed_shared_keys(&before, known);
+
+        for address in changed.iter().filter_map(|name| before.get(*name)).flatten() {
+            self.set.remove(address);
+        }
+        self.set.extend(changed.iter().filter_map(|name| known.get(*name)).flatten().copied());
+    }
+}
+
 /// Adds the addresses of those `services` that have none.
-pub(super) fn add_new(known: &mut Addresses, services: &BTreeSet<ServiceName>, mirror: &HubMirror) {
-    let mut taken: Option<BTreeSet<IpAddr>> = None;
+pub(super) fn add_new(
+    known: &mut Addresses,
+    taken: &mut TakenAddresses,
+    services: &BTreeSet<ServiceName>,
+    mirror: &HubMirror,
+) {
+    taken.follow(known);
+
     let mut spares = (1..0xff_ffff).rev().map(numbered);
     for name in services {
         let resource = mirror.address(&name.to_string()).filter(|_| !known.contains_key(name));
@@ -76,14 +102,14 @@ pub(super) fn add_new(known: &mut Addresses, services: &BTreeSet<ServiceName>, m
             continue;
         }
 
-        let taken = taken.get_or_insert_with(|| known.values().flatten().copied().collect_tree());
         // A restored hub hands out again what it allocated after the backup. An address never leaves the cluster, so one
         // from the far end of the range serves as well.
         let mut candidates = std::iter::once(offered).chain(&mut spares);
-        let Some(free) = candidates.find(|it| !it.iter().any(|address| taken.contains(address))) else { continue };
-        taken.extend(&free);
+        let Some(free) = candidates.find(|it| !it.iter().any(|address| taken.set.contains(address))) else { continue };
+        taken.set.extend(free.iter().copied());
         known.insert(name.clone(), free);
     }
+    taken.known = known.clone();
 }
 
 fn numbered(number: u32) -> Vec<IpAddr> {

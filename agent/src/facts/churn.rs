@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use super::former::FORMER_MAX;
 use super::tests::mirror;
-use super::{HubMirror, RemoteFacts, import, load, paths, save};
+use super::{HubMirror, RemoteFacts, import, load, save};
 use crate::exports::ExportChange;
 use crate::exports::signed_exports::{SignedExports, WITHDRAWALS_PER_FLOOR};
 use crate::imports::tests::{Signer, policy};
@@ -104,7 +104,11 @@ fn restart(facts: &RemoteFacts) -> (RemoteFacts, u64) {
     let directory = tempfile::tempdir().unwrap();
     std::fs::create_dir(directory.path().join("state")).unwrap();
     save(directory.path(), None, facts).unwrap();
-    let bytes = paths(directory.path()).iter().flat_map(|path| path.metadata()).map(|file| file.len()).sum();
+    let bytes = super::stored::main_paths(directory.path())
+        .iter()
+        .flat_map(|path| path.metadata())
+        .map(|file| file.len())
+        .sum();
     (load(directory.path()).unwrap(), bytes)
 }
 

@@ -28,7 +28,7 @@ pub(crate) fn import(
     let mut facts = RemoteFacts {
         refused: Vec::new(),
         hub_revision: mirror.revision,
-        last_read: LastRead::of(mirror),
+        last_read: LastRead { mirror: Some(mirror.clone()), taken: previous.last_read.taken.clone() },
         history: previous.history.follow(&previous.accepted, mirror, previous.hub_revision, now_ms),
         ..previous.clone()
     };
@@ -57,7 +57,7 @@ pub(crate) fn import(
     let HubFacts { addresses, pods, pod_ranges, .. } = &mut facts.hub_facts;
     facts.unused_addresses.update(addresses, &addressed, &facts.accepted, mirror, now_ms);
     facts.unused_addresses.expire(addresses, now_ms);
-    addresses::add_new(addresses, &addressed, mirror);
+    addresses::add_new(addresses, &mut facts.last_read.taken, &addressed, mirror);
 
     *pod_ranges = pods::follow_ranges(pod_ranges, facts.accepted.members.keys().chain([&policy.own]), mirror);
     if unread.is_everything

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use file_changes::FileChanges;
 use identity::now_ms;
@@ -11,23 +11,22 @@ use mesh::CollectTree as _;
 use mesh::model::{ClusterName, TrustDomain};
 use telemetry::{next_tick, until};
 use tokio::sync::watch;
-use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 use super::import::drains;
+use super::stored::{main_paths, updates_path};
 use super::versions::Versions;
-use super::{HubMirror, RefusedFact, RemoteFacts, import, load, paths, save};
+use super::writer::{News, Writer};
+use super::{HubMirror, RefusedFact, RemoteFacts, import};
 use crate::config::Acceptance;
 use crate::imports::AcceptancePolicy;
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
 use crate::operator_files::{Entries, read_entries};
-use crate::state::{StateError, failures};
+use crate::state::failures;
 use crate::trust::peer_trust::PeerTrust;
 use crate::work::{BUSY_TICK, IDLE_TICK};
 
-/// The pause after a write that has failed.
-const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// The directory, below the data directory, in which operators accept roots and scopes.
 const ACCEPTED: &str = "accepted";
 
@@ -61,67 +60,10 @@ impl Imported {
     }
 }
 
-/// Stores facts beside the importer's loop, so that a store that hangs delays no removal.
-#[derive(Default)]
-struct Writer {
-    running: JoinSet<Result<Arc<RemoteFacts>, StateError>>,
-    /// When the last attempt failed. It may have replaced some of the files.
-    failed_at: Option<Instant>,
-    /// Since when there are changes that no write has taken.
-    waiting_since: Option<Instant>,
-    /// When to write them.
-    due: Option<Instant>,
-}
-
-impl Writer {
-    fn start_if_due(&mut self, data_dir: &Path, versions: &Versions, now: Instant) {
-        self.due = None;
-        if versions.is_stored() || !self.running.is_empty() {
-            return;
-        }
-
-        let due = match self.failed_at {
-            Some(at) => at + RETRY_INTERVAL,
-            None => *self.waiting_since.get_or_insert(now) + versions.write_delay(),
-        };
-        if now < due {
-            self.due = Some(due);
-        } else {
-            self.start(data_dir, versions);
-        }
-    }
-
-    /// Writes the changes now, unless a write is running.
-    fn start(&mut self, data_dir: &Path, versions: &Versions) {
-        if versions.is_stored() || !self.running.is_empty() {
-            return;
-        }
-
-        self.waiting_since = None;
-        let data_dir = data_dir.to_owned();
-        let before = self.failed_at.is_none().then(|| versions.stored());
-        let facts = versions.newest();
-        self.running.spawn_blocking(move || save(&data_dir, before.as_deref(), &facts).map(|()| facts));
-    }
-
-    fn finish(&mut self, outcome: Result<Arc<RemoteFacts>, StateError>, versions: &mut Versions) {
-        let has_failed_before = std::mem::replace(&mut self.failed_at, outcome.is_err().then(Instant::now)).is_some();
-        match outcome {
-            Ok(saved) => versions.handle_save(saved, Instant::now()),
-            // If another agent has written, the next round reads what it stored.
-            Err(error) if has_failed_before || error.is_superseded() => {}
-            Err(error) => tracing::error!(
-                error = &error as &dyn std::error::Error,
-                "cannot store the imports; removals apply from memory, and new clusters and exports wait"
-            ),
-        }
-    }
-}
-
 impl Importer {
     pub(crate) async fn run(mut self, shutdown: CancellationToken) {
         let mut versions = Versions::new(Arc::clone(&self.facts.borrow()), Instant::now());
-        let mut writer = Writer::default();
+        let mut writer = Writer::new(self.data_dir.clone(), versions.newest());
         let mut imported: Option<Imported> = None;
         let mut led = self.leadership.leads();
         let mut accepted_files = FileChanges::of([self.data_dir.join(ACCEPTED)]);
@@ -129,16 +71,21 @@ impl Importer {
         let mut store_failures = failures::changes();
         let mut tick = BUSY_TICK;
 
+        // The restored facts do not tell which of them the main files lack.
+        if updates_path(&self.data_dir).exists() {
+            writer.reload(News::MainFiles, &mut versions).await;
+        }
+
         loop {
             let mut has_changed = false;
             tokio::select! {
-                () = shutdown.cancelled() => return,
+                () = shutdown.cancelled() => break,
                 () = next_tick(tick) => {}
                 () = until(writer.due.take()) => {}
                 () = accepted_files.next() => policy = self.read_policy(&mut accepted_files),
                 Ok(()) = self.trust.changed() => policy = self.read_policy(&mut accepted_files),
                 Ok(()) = store_failures.changed() => {}
-                changed = self.mirror.changed() => if changed.is_err() { return },
+                changed = self.mirror.changed() => if changed.is_err() { break },
                 () = self.leadership.changed() => {}
                 Some(Ok(outcome)) = writer.running.join_next() => {
                     writer.finish(outcome, &mut versions);
@@ -150,9 +97,9 @@ impl Importer {
             let leads = self.leadership.leads();
             let is_new_leader = leads && !led;
             if writer.running.is_empty() {
-                let has_news = paths(&self.data_dir).map(|file| self.leadership.take_news(&file)).contains(&true);
-                if has_news || is_new_leader {
-                    self.reload(&mut versions).await;
+                let news = self.take_news();
+                if let Some(news) = is_new_leader.then_some(News::MainFiles).or(news) {
+                    writer.reload(news, &mut versions).await;
                     imported = imported.filter(|_| !leads);
                     has_changed = true;
                 }
@@ -161,9 +108,9 @@ impl Importer {
             has_changed |= self.import(&mut versions, &mut imported, &policy, leads).await;
             if is_new_leader {
                 // What its predecessor has not stored has waited already.
-                writer.start(&self.data_dir, &versions);
+                writer.start_whole(&versions);
             } else if leads {
-                writer.start_if_due(&self.data_dir, &versions, Instant::now());
+                writer.start_if_due(&versions, Instant::now());
             }
             if has_changed || versions.is_behind() {
                 self.publish(versions.in_effect(Instant::now()));
@@ -173,6 +120,17 @@ impl Importer {
             let is_busy = versions.is_behind() || versions.newest().hub_facts.has_changing_share(began_ms);
             tick = if is_busy { BUSY_TICK } else { IDLE_TICK };
         }
+
+        if led && self.leadership.leads() {
+            writer.flush(&mut versions).await;
+        }
+    }
+
+    /// What another agent of the cluster has stored since the last call.
+    fn take_news(&mut self) -> Option<News> {
+        let has_main_files = main_paths(&self.data_dir).map(|file| self.leadership.take_news(&file)).contains(&true);
+        let has_updates = self.leadership.take_news(&updates_path(&self.data_dir));
+        has_main_files.then_some(News::MainFiles).or(has_updates.then_some(News::Updates))
     }
 
     /// Reads the mirror, unless that would change nothing. Returns whether it did.
@@ -197,16 +155,6 @@ impl Importer {
         let policy = policy.clone();
         let facts = tokio::task::spawn_blocking(move || import(&before, &policy, &mirror, now_ms())).await;
         facts.map(|facts| versions.handle_import(facts)).is_ok()
-    }
-
-    /// Another agent of the cluster has accepted facts: they count, so that no serial goes back.
-    async fn reload(&self, versions: &mut Versions) {
-        let data_dir = self.data_dir.clone();
-        match tokio::task::spawn_blocking(move || load(&data_dir)).await {
-            Ok(Ok(stored)) => versions.handle_reload(stored, Instant::now()),
-            Ok(Err(error)) => tracing::error!(error = &error as &dyn std::error::Error, "the imports cannot be read"),
-            Err(_) => {}
-        }
     }
 
     fn publish(&self, facts: Arc<RemoteFacts>) {

@@ -7,6 +7,8 @@ use imbl::OrdMap;
 use mesh::model::{ClusterName, changed_shared_keys};
 use prost::Message as _;
 
+use super::addresses::TakenAddresses;
+
 /// The kind, cluster and name of a resource.
 pub(crate) type Index = (i32, String, String);
 
@@ -42,6 +44,11 @@ impl HubMirror {
     /// One resource of a cluster.
     pub(crate) fn get(&self, kind: Kind, cluster: &ClusterName, name: &str) -> Option<&Resource> {
         self.resources.get(&(kind.into(), cluster.to_string(), name.to_owned())).map(Arc::as_ref)
+    }
+
+    /// The resource with a key.
+    pub(crate) fn at(&self, key: &Key) -> Option<&Resource> {
+        self.resources.get(&index(key)).map(Arc::as_ref)
     }
 
     /// The clusterset addresses of a service.
@@ -91,14 +98,12 @@ pub(super) fn index(key: &Key) -> Index {
     (key.kind, key.cluster.clone(), key.name.clone())
 }
 
-/// The mirror from which some facts were imported. It is empty for facts that come from elsewhere, such as the disk.
+/// What an import leaves for the next. It is empty for facts that come from elsewhere, such as the disk.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct LastRead(pub(super) Option<HubMirror>);
-
-impl LastRead {
-    pub(super) fn of(mirror: &HubMirror) -> Self {
-        Self(Some(mirror.clone()))
-    }
+pub(crate) struct LastRead {
+    /// The mirror from which the facts were imported.
+    pub(super) mirror: Option<HubMirror>,
+    pub(super) taken: TakenAddresses,
 }
 
 /// It only saves work, so it makes no facts differ.

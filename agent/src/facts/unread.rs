@@ -34,7 +34,7 @@ pub(super) fn members(accepted: &AcceptedFacts, mirror: &HubMirror) -> Keys {
 pub(super) fn services(previous: &RemoteFacts, next: &RemoteFacts, mirror: &HubMirror) -> UnreadServices {
     // A fact that is awaited after a restore of the hub counts as unread until the wait ends.
     let is_waiting = [previous, next].iter().any(|facts| !facts.history.awaited.is_empty());
-    let last_read = previous.last_read.0.as_ref().filter(|_| !is_waiting);
+    let last_read = previous.last_read.mirror.as_ref().filter(|_| !is_waiting);
     let is_everything = last_read.is_none();
 
     let nothing = HubMirror::default();

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use mesh::model::changed_shared_keys;
 
-use crate::exports::differ_in_counts_only;
+use super::updates::has_only_new_counts;
 use crate::imports::{AcceptedFact, AcceptedFacts, AcceptedMember};
 
 /// The stored facts, with the newest versions of the exports that differ only in their counts of pods. Those grant and
@@ -15,10 +15,7 @@ pub(super) fn with_new_counts(stored: &AcceptedFacts, newest: &AcceptedFacts) ->
         let Some((stored, newest)) = stored.members.get(cluster).zip(newest.members.get(cluster)) else { continue };
         for name in changed_shared_keys(&stored.exports, &newest.exports) {
             if let Some((old, new)) = stored.exports.get(name).zip(newest.exports.get(name))
-                && old.present
-                && new.present
-                && new.value.serial > old.value.serial
-                && differ_in_counts_only(&old.value, &new.value)
+                && has_only_new_counts(old, new)
             {
                 Arc::make_mut(member).exports.insert(name.clone(), Arc::clone(new));
             }

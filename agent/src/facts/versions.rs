@@ -3,18 +3,19 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use discovery::write_delay;
+
 use super::RemoteFacts;
 use super::mirror::LastRead;
 use super::unstored::{rebase, with_new_counts, without_additions};
 use crate::imports::AcceptedFacts;
-use crate::work::write_delay;
 
 /// How long changes wait to be stored, so that all agents of a cluster normally serve the same.
 const GRACE: Duration = Duration::from_secs(1);
 /// Longer than it takes to elect another leader.
 const OVERDUE_AFTER: Duration = Duration::from_secs(20);
-/// How long new counts of pods wait at most to be stored. An agent of 0.6.0 reports them after [`OVERDUE_AFTER`].
-const COUNTS_DELAY_MAX: Duration = Duration::from_secs(15);
+/// How long a change waits at most for the main files. An agent of 0.6.0 reports it after [`OVERDUE_AFTER`].
+const DELAY_MAX: Duration = Duration::from_secs(15);
 
 pub(crate) struct Versions {
     stored: Arc<RemoteFacts>,
@@ -34,7 +35,7 @@ impl Versions {
         Self { newest: Arc::clone(&stored), stored, counted, behind_since: None, stored_at: now, revision: 0 }
     }
 
-    pub(crate) fn stored(&self) -> Arc<RemoteFacts> {
+    fn stored(&self) -> Arc<RemoteFacts> {
         Arc::clone(&self.stored)
     }
 
@@ -42,12 +43,17 @@ impl Versions {
         Arc::clone(&self.newest)
     }
 
-    pub(crate) fn is_stored(&self) -> bool {
+    fn is_stored(&self) -> bool {
         Arc::ptr_eq(&self.stored, &self.newest)
     }
 
-    /// How long the changes that are not stored yet may wait for that.
+    /// How long the main files may lack a change.
     pub(crate) fn write_delay(&self) -> Duration {
+        write_delay(self.newest.count()).min(DELAY_MAX)
+    }
+
+    /// Whether there are changes that cannot wait for the main files.
+    pub(crate) fn has_urgent_changes(&self) -> bool {
         let Self { stored, newest, .. } = self;
         let differ_in_counts_only = stored.accepted != newest.accepted
             && self.counted == newest.accepted
@@ -55,11 +61,7 @@ impl Versions {
             && stored.history == newest.history
             && stored.unused_addresses == newest.unused_addresses
             && stored.own_scope == newest.own_scope;
-        if !differ_in_counts_only {
-            return Duration::ZERO;
-        }
-
-        write_delay(newest.accepted.members.values().map(|member| member.exports.len()).sum()).min(COUNTS_DELAY_MAX)
+        !self.is_stored() && !differ_in_counts_only
     }
 
     pub(crate) fn handle_import(&mut self, newest: RemoteFacts) {
@@ -185,7 +187,7 @@ mod tests {
 
             let in_effect = versions.in_effect(now);
             assert_eq!(access(&in_effect).1 == Some(2) && in_effect.hub_revision == 2, is_of_counts);
-            assert_eq!(versions.write_delay().is_zero(), !is_of_counts);
+            assert_eq!(versions.has_urgent_changes(), !is_of_counts);
             assert_eq!(versions.is_overdue(now + OVERDUE_AFTER), !is_of_counts);
         }
 

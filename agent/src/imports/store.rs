@@ -1,5 +1,4 @@
-//! The accepted facts on disk: `data_dir/state/imports.json`, replaced and fsynced before a change is used. Only
-//! new counts of pods are used first.
+//! The accepted facts on disk: `data_dir/state/imports.json`, which `facts::stored` writes together with its updates.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -39,8 +38,9 @@ struct StoredMember {
     scope: Option<ScopeRecord>,
 }
 
-#[derive(Debug, Serialize, Deserialize)]
-struct StoredFact {
+/// A signed fact as it is stored.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct StoredFact {
     /// Base64 of the `Signed`.
     signed: String,
     present: bool,
@@ -76,7 +76,7 @@ pub(crate) fn save(path: &Path, accepted: &AcceptedFacts) -> Result<(), StateErr
     state::write(path, &StoredImports { members, retired: accepted.retired.clone() })
 }
 
-fn to_stored<T>(fact: &AcceptedFact<T>) -> StoredFact {
+pub(crate) fn to_stored<T>(fact: &AcceptedFact<T>) -> StoredFact {
     StoredFact { signed: STANDARD.encode(fact.signed.encode_to_vec()), present: fact.present }
 }
 
@@ -95,7 +95,8 @@ fn restore(stored: StoredMember) -> Result<AcceptedMember, String> {
     Ok(AcceptedMember { bundle, trust, gateways, exports, scope: stored.scope })
 }
 
-fn fact<T: Message + Default>(stored: StoredFact) -> Result<AcceptedFact<T>, String> {
+/// Reverses [`to_stored`].
+pub(crate) fn fact<T: Message + Default>(stored: StoredFact) -> Result<AcceptedFact<T>, String> {
     let bytes = STANDARD.decode(stored.signed).map_err(|error| error.to_string())?;
     let signed = Signed::decode(bytes.as_slice()).map_err(|error| error.to_string())?;
     let value = T::decode(signed.payload.as_slice()).map_err(|error| error.to_string())?;

@@ -19,7 +19,7 @@ pub(crate) const WITHDRAWN_MAX: usize = 4096;
 
 impl AcceptedFact<Export> {
     /// Creates the record of a withdrawn export, which keeps only the serial.
-    pub(super) fn withdrawn(serial: u64) -> Arc<Self> {
+    pub(crate) fn withdrawn(serial: u64) -> Arc<Self> {
         Arc::new(Self { signed: Signed::default(), value: Export { serial, ..Export::default() }, present: false })
     }
 }

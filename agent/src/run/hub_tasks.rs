@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use discovery::server::ConnectedClients;
 use mesh::model::TrustDomain;
+use telemetry::Shutdown;
 use tokio::sync::watch;
 
 use super::channels::HubSenders;
@@ -21,6 +22,7 @@ pub(super) fn start(
     senders: HubSenders,
     reach: watch::Receiver<GatewayReach>,
     clients: ConnectedClients,
+    shutdown: &Shutdown,
 ) -> watch::Receiver<bool> {
     let Wiring { config, receivers, authority, metrics, leadership, stop, .. } = wiring;
     let (answers_tx, answers) = watch::channel(false);
@@ -38,7 +40,8 @@ pub(super) fn start(
         metrics: metrics.clone(),
         leadership: leadership.clone(),
     };
-    telemetry::spawn(importer.run(stop.clone()));
+    // The exit waits for its last write.
+    shutdown.spawn(importer.run(stop.clone()));
 
     let exporter = Exporter {
         cluster: config.cluster.clone(),

@@ -96,7 +96,7 @@ impl SourceFile {
 
 impl InEffect {
     fn new(text: String, manifests: Vec<Manifest>, lost: Vec<LostObject>) -> Self {
-        Self { digest: identity::root_hash(text.as_bytes()), text, manifests, lost }
+        Self { digest: digest(&text), text, manifests, lost }
     }
 
     /// These objects with a text of their own. A text with lost objects stays, because only it has those objects.
@@ -116,6 +116,11 @@ impl InEffect {
         };
         Some(Self::new(manifests.iter().filter_map(document).collect(), manifests, Vec::new()))
     }
+}
+
+/// The hash that identifies a text.
+pub(super) fn digest(text: &str) -> String {
+    identity::root_hash(text.as_bytes())
 }
 
 /// The rejected objects that are no edits of the `kept` ones. An object without a readable name counts as an edit of one

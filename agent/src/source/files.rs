@@ -11,7 +11,7 @@ use mesh::CollectTree as _;
 use mesh::model::changed_shared_keys;
 
 use super::directory::Scan;
-use super::file::SourceFile;
+use super::file::{InEffect, SourceFile};
 
 /// The files of the directory, as far as they parse. Clones share the files and objects that they do not change.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -129,7 +129,24 @@ impl Files {
         changed_shared_keys(&before.objects, &self.objects)
     }
 
-    /// Whether the files are valid, and differ from an earlier version in the meshed pods of EndpointSlices at most.
+    /// The files that came, went or changed.
+    pub(super) fn changed_files<'a>(&'a self, before: &'a Self) -> Vec<&'a String> {
+        changed_shared_keys(&before.files, &self.files)
+    }
+
+    /// What is in effect of a file.
+    pub(super) fn in_effect(&self, name: &str) -> Option<&InEffect> {
+        self.files.get(name)?.in_effect.as_ref()
+    }
+
+    /// Whether the directory can be read, and the files that differ from an earlier version are valid in both.
+    pub(super) fn has_only_valid_changes_since(&self, before: &Self) -> bool {
+        let is_valid =
+            |name: &String| [before, self].iter().flat_map(|all| all.files.get(name)).all(|it| it.is_plainly_valid());
+        self.directory_error.is_none() && self.changed_files(before).into_iter().all(is_valid)
+    }
+
+    /// Whether the files differ from an earlier version in the meshed pods of EndpointSlices at most.
     pub(super) fn has_only_other_endpoints_than(&self, before: &Self) -> bool {
         let is_same_slice = |key: &ManifestKey| {
             before.objects.get(key).zip(self.objects.get(key)).is_some_and(|(old, new)| {
@@ -137,11 +154,7 @@ impl Files {
             })
         };
 
-        self.files.keys().eq(before.files.keys())
-            && changed_shared_keys(&before.files, &self.files).into_iter().all(|name| {
-                [before, self].iter().all(|all| all.files.get(name).is_some_and(|file| file.is_plainly_valid()))
-            })
-            && self.changed_since(before).into_iter().all(is_same_slice)
+        self.files.keys().eq(before.files.keys()) && self.changed_since(before).into_iter().all(is_same_slice)
     }
 
     /// What takes the place of the rejected restrictions that have no valid version in any file.

@@ -65,6 +65,27 @@ fn every_file_is_written_as_it_was_released() {
 }
 
 #[test]
+fn updates_count_on_top_of_the_released_files() {
+    let directory = data_dir(|_, _| ());
+    let at = |name| path(&directory, name);
+    for name in ["export-updates", "import-updates", "manifest-updates"] {
+        std::fs::write(at(name), golden(name).to_string()).expect("written");
+    }
+
+    let facts = facts::load(directory.path()).expect("usable");
+    let imports = facts.accepted.members.values().flat_map(|member| &member.exports);
+    let present = Vec::from_iter(imports.filter(|(_, fact)| fact.present).map(|(name, _)| name.to_string()));
+    assert_eq!(present, ["default/reviews", "default/web"]);
+    assert_eq!(facts.hub_facts.addresses.len(), 3);
+
+    let signed = SignedExports::load(&at("exports"), "east".parse().expect("a name")).expect("usable");
+    assert_eq!(signed.exports().iter().count(), 0);
+
+    let texts = source::restore(&at("manifests")).expect("usable").texts();
+    assert!(texts.contains_key("web.yaml") && !texts.contains_key("endpointslice.default.ratings-ratings-1.yaml"));
+}
+
+#[test]
 fn fields_of_a_newer_release_are_kept() {
     let extend = |name: &str, json: &mut Value| {
         for pointer in ["", "/members/west", "/members/west/bundle", "/draining/west", "/awaited/west"] {

@@ -1,38 +1,53 @@
 //! Which changes of the signed exports can be stored without writing `exports.json`. Pure.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use api::trust::Export;
 use mesh::model::ServiceName;
 
-/// With more updated exports than this, the main file is written again.
-pub(super) const UPDATES_MAX: usize = 32;
+use crate::state::updates::UPDATES_MAX;
 
 /// How the main file differs from the exports in memory.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum MainFile {
-    /// It has earlier versions of these exports, and is otherwise current.
-    CurrentExcept(BTreeSet<ServiceName>),
+    /// It is current but for these exports, each with the serial of its last withdrawn version, if it has one.
+    CurrentExcept(BTreeMap<ServiceName, Option<u64>>),
     /// It has to be written.
     Outdated,
 }
 
 impl MainFile {
-    pub(super) const CURRENT: Self = Self::CurrentExcept(BTreeSet::new());
+    pub(super) const CURRENT: Self = Self::CurrentExcept(BTreeMap::new());
 
-    /// Notes that an export is added or replaced.
-    pub(super) fn note_export(&mut self, name: &ServiceName, before: Option<&Export>, after: &Export) {
-        let is_update = before.is_some_and(|before| without_pods(before) == without_pods(after));
+    /// Notes that an export is added, replaced or withdrawn.
+    pub(super) fn note_export(&mut self, name: &ServiceName, before: Option<&Export>, after: Option<&Export>) {
+        if !is_update(before, after) {
+            *self = Self::Outdated;
+        } else if after.is_some() {
+            self.note_update(name, None);
+        } else if let Some(withdrawn) = before {
+            self.note_update(name, Some(withdrawn.serial));
+        }
+    }
+
+    /// Notes that an export differs from the main file.
+    pub(super) fn note_update(&mut self, name: &ServiceName, withdrawn_serial: Option<u64>) {
         match self {
-            Self::CurrentExcept(updated) if is_update && (updated.len() < UPDATES_MAX || updated.contains(name)) => {
-                updated.insert(name.clone());
+            Self::CurrentExcept(updated) if updated.len() < UPDATES_MAX || updated.contains_key(name) => {
+                let known = updated.entry(name.clone()).or_default();
+                *known = withdrawn_serial.max(*known);
             }
             _ => *self = Self::Outdated,
         }
     }
 }
 
-/// What stays of an export while its pods come and go.
-pub(super) fn without_pods(export: &Export) -> Export {
-    Export { serial: 0, groups: Vec::new(), pods: Vec::new(), unmeshed_pods: Vec::new(), ..export.clone() }
+/// Whether a change may be missing from the main file. A change of global addresses or of an audience may not.
+pub(super) fn is_update(before: Option<&Export>, after: Option<&Export>) -> bool {
+    match (before, after) {
+        (Some(before), Some(after)) => {
+            before.global_positions == after.global_positions && before.to_clusters == after.to_clusters
+        }
+        _ => before.or(after).is_none_or(|export| export.global_positions.is_empty()),
+    }
 }

@@ -1,7 +1,7 @@
-//! The signed exports on disk: `exports.json`, and a small file with the versions that were signed since.
+//! The signed exports on disk: `exports.json`, and a small file with what was signed or withdrawn since.
 //!
 //! **Guarantee:** the two files together have all that was saved. The main file alone, which is all that 0.6.0 reads, has
-//! every export, withdrawal and global address, but may have earlier pods of an export.
+//! the gateways, the revocations and every global address. For the rest, 0.6.0 has the cluster's objects and the hub.
 
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
@@ -16,7 +16,7 @@ use prost::Message;
 use serde::{Deserialize, Serialize};
 
 use super::SignedExports;
-use super::main_file::{MainFile, without_pods};
+use super::main_file::{MainFile, is_update};
 use crate::exports::export_set::{ExportSet, SignedFact};
 use crate::exports::refused::RefusedExports;
 use crate::outdated::Outdated;
@@ -32,11 +32,16 @@ struct StoredExports {
     exports: BTreeMap<ServiceName, String>,
 }
 
-/// The content of `state/export-updates.json`. An entry counts only if the main file has an earlier version of it, so
+/// The content of `state/export-updates.json`. An entry counts only if its serial shows that the main file is earlier, so
 /// this file never has to be emptied.
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct StoredUpdates {
     exports: BTreeMap<ServiceName, String>,
+    /// The last serial of each export that was withdrawn. It may have returned since.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    withdrawn: BTreeMap<ServiceName, u64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    withdrawals: Option<NonZeroUsize>,
 }
 
 impl SignedExports {
@@ -71,13 +76,25 @@ impl SignedExports {
     pub(crate) fn with_stored_updates(mut self) -> Result<Self, StateError> {
         let path = Self::updates_path(&self.path);
         let stored: StoredUpdates = state::read(&path)?.unwrap_or_default();
+        let known_serial = self.serial;
+
+        for (name, serial) in stored.withdrawn {
+            self.serial = self.serial.max(serial);
+            let is_news = self.exports.get(&name).map_or(serial > known_serial, |known| known.serial <= serial);
+            if is_news {
+                self.remove_export(&name);
+                self.main_file.note_update(&name, Some(serial));
+                self.withdrawals = self.withdrawals.max(stored.withdrawals.map_or(0, NonZeroUsize::get));
+            }
+        }
+
         for (name, text) in stored.exports {
             let update: SignedFact<Export> = decode(&path, &text)?;
             self.serial = self.serial.max(update.value.serial);
 
             // A former leader can still write this file after its successor has written the main file.
-            let is_later = |known: &Export| known.serial < update.value.serial;
-            if self.exports.get(&name).is_some_and(|it| is_later(it) && without_pods(it) == without_pods(&update.value))
+            let known = self.exports.get(&name);
+            if update.value.serial > known.map_or(known_serial, |it| it.serial) && is_update(known, Some(&update.value))
             {
                 self.put_export(name, update);
             }
@@ -110,8 +127,7 @@ impl SignedExports {
         if let MainFile::CurrentExcept(updated) = &self.main_file
             && !updated.is_empty()
         {
-            let exports = self.encoded(&Outdated::Services(updated.clone()));
-            state::write(&updates_path, &StoredUpdates { exports })?;
+            state::write(&updates_path, &self.updates(updated))?;
             state::failures::record(&self.path, None);
             return Ok(self.main_file.clone());
         }
@@ -125,6 +141,14 @@ impl SignedExports {
         state::write(&self.path, &stored)?;
         state::failures::record(&updates_path, None);
         Ok(MainFile::CURRENT)
+    }
+
+    fn updates(&self, updated: &BTreeMap<ServiceName, Option<u64>>) -> StoredUpdates {
+        StoredUpdates {
+            exports: self.encoded(&Outdated::Services(updated.keys().cloned().collect_tree())),
+            withdrawn: updated.iter().filter_map(|(name, serial)| Some((name.clone(), (*serial)?))).collect_tree(),
+            withdrawals: NonZeroUsize::new(self.withdrawals),
+        }
     }
 
     fn encoded(&self, wanted: &Outdated) -> BTreeMap<ServiceName, String> {

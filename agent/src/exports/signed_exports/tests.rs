@@ -2,6 +2,7 @@ use api::hub::WatchResponse;
 use mesh::model::TrustDomain;
 
 use super::*;
+use crate::state::updates::UPDATES_MAX;
 
 fn export(name: &str) -> ExportChange {
     let export = Export { cluster: "east".into(), namespace: "default".into(), name: name.into(), ..Export::default() };
@@ -127,14 +128,19 @@ fn a_new_version_of_an_export_is_stored_without_the_others() {
 
     assert!(change(numbered(100)));
     assert!(!change(numbered(1)));
-    assert!(!change(numbered(main_file::UPDATES_MAX)));
+    assert!(!change(numbered(UPDATES_MAX)));
     assert!(change(vec![export("s99")]), "there are too many updates");
     assert!(!change(numbered(2)));
-    assert!(change(vec![export("new")]), "an agent of 0.6.0 must see it");
+    assert!(!change(vec![export("new"), export("brief")]));
 
-    assert!(!change(numbered(2)));
-    assert!(change(vec![ExportChange::Withdraw("default/s0".parse().unwrap())]));
-    assert_eq!(load().exports().get(&"default/s0".parse().unwrap()), None, "its update does not bring it back");
+    let withdraw = |name: &str| ExportChange::Withdraw(format!("default/{name}").parse().unwrap());
+    assert!(!change(vec![withdraw("s0"), withdraw("s50"), withdraw("brief")]));
+    assert!(!change(vec![export("s50")]));
+    assert!(change(Vec::from_iter(
+        (2..2 + UPDATES_MAX).map(|number| withdraw(&format!("s{number}"))).chain([withdraw("new")])
+    )));
+    let has = |name: &str| load().exports().get(&format!("default/{name}").parse().unwrap()).is_some();
+    assert_eq!(["s0", "new", "brief", "s50"].map(has), [false, false, false, true], "no update brings an export back");
 
     let ExportChange::Publish { mut export, .. } = export("s1") else { unreachable!() };
     let publish = |export: &Export| vec![ExportChange::Publish { export: export.clone(), only_counts: false }];
@@ -144,4 +150,28 @@ fn a_new_version_of_an_export_is_stored_without_the_others() {
     assert!(change(publish(&export)), "it has a new address");
     export.to_clusters.push("west".to_owned());
     assert!(change(publish(&export)), "it removes access");
+
+    assert!(!change(vec![withdraw("s99")]));
+    assert!(!change(publish(&Export { name: "s99".into(), global_positions: Default::default(), ..export })));
+}
+
+#[test]
+fn an_agent_that_reads_only_the_main_file_gets_the_rest_from_the_hub() {
+    let directory = tempfile::tempdir().unwrap();
+    let ca = ClusterCa::create(&directory.path().join("ca"), &"east.demo".parse().unwrap()).unwrap();
+    let path = directory.path().join("exports.json");
+    let load = || SignedExports::load(&path, "east".parse().unwrap()).unwrap();
+    let mut signed = load();
+    signed.set_gateways(&ca, &[], &Connectivity::default(), Vec::new(), 0).unwrap();
+    signed = signed.save_or_reload().unwrap();
+    signed.apply_changes(&ca, vec![export("new")], 0).unwrap();
+    signed = signed.save_or_reload().unwrap();
+
+    std::fs::remove_file(SignedExports::updates_path(&path)).unwrap();
+    let mut downgraded = load();
+    assert_eq!(downgraded.exports().len(), 0);
+
+    let hub = mirror_of(signed.hub_operations(&HubMirror::default(), &Outdated::All));
+    downgraded.adopt_from_hub(&ca, &hub, &Outdated::All);
+    assert_eq!(downgraded, signed);
 }

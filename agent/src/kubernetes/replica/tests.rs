@@ -37,6 +37,10 @@ impl Agent {
     }
 
     fn import(&self) -> watch::Receiver<Arc<RemoteFacts>> {
+        self.import_until(&Shutdown::manual())
+    }
+
+    fn import_until(&self, shutdown: &Shutdown) -> watch::Receiver<Arc<RemoteFacts>> {
         let (facts, imported) = watch::channel(Arc::default());
         let importer = Importer {
             trust: watch::channel(Arc::default()).1,
@@ -50,7 +54,7 @@ impl Agent {
             metrics: Metrics::default(),
             leadership: self.replica.leadership.clone(),
         };
-        telemetry::spawn(importer.run(CancellationToken::new()));
+        shutdown.spawn(importer.run(shutdown.draining()));
         imported
     }
 
@@ -128,6 +132,36 @@ async fn a_follower_serves_what_the_leader_accepted_and_goes_on_from_there() {
     let newer = reached(&mut followed, |facts| facts.accepted != accepted.accepted).await;
     assert_eq!(newer.refused[0].refusal.reason.as_str(), "replayed");
     reached(&mut led, |facts| facts.configures_like(&newer)).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_follower_gets_single_services_as_updates_and_the_main_file_has_them_after_a_shutdown() {
+    let (server, leader, follower) = leader_and_follower().await;
+    let shutdown = Shutdown::manual();
+    let _led = leader.import_until(&shutdown);
+    let mut followed = follower.import();
+    let west = Signer::new("west");
+    // So many that the main file waits for the longest delay.
+    let many = [vec![west.bundle(1)], west.exports(1500)].concat();
+    let offers = |facts: &crate::imports::AcceptedFacts| {
+        facts.members.values().flat_map(|it| it.exports.values()).filter(|it| it.present).count()
+    };
+
+    for (revision, exports) in
+        (1..).zip([many.clone(), [many.clone(), vec![west.export(2)]].concat(), many[..1500].to_vec()])
+    {
+        let expected = exports.len() - 1;
+        leader.mirror.send_replace(Some(Arc::new(mirror(revision, exports))));
+        reached(&mut followed, |facts| offers(&facts.accepted) == expected).await;
+    }
+    assert!(server.names("secrets").contains(&"agent-state-import-updates".to_owned()));
+
+    shutdown.drain();
+    let main_file = follower.disk.path().join("state/imports.json");
+    let mut news = follower.replica.leadership.clone();
+    while offers(&tokio::task::block_in_place(|| crate::imports::store::load(&main_file)).expect("readable")) != 1499 {
+        tokio::time::timeout(Duration::from_secs(60), news.changed()).await.expect("stored");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
