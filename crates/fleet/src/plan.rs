@@ -101,7 +101,7 @@ pub struct ClusterPlan {
     pub gateways: Vec<GatewayPlan>,
     /// The gateways' `tunnel.splice_with`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub splice_with: Vec<ClusterName>,
+    pub splice_with: Vec<String>,
     /// The gateways' `tunnel.sidecar_lanes`, if it is set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sidecar_lanes: Option<bool>,

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 
-use mesh::model::ClusterName;
+use mesh::model::{ClusterName, EVERY_CLUSTER, NameError};
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Value, json};
@@ -105,9 +105,9 @@ pub struct Tunnel {
     pub socket_buffer_bytes: usize,
     /// Whether busy flows may move to lanes between the proxies of this cluster and this gateway.
     pub sidecar_lanes: bool,
-    /// Clusters with which busy flows may move to lanes between the gateways. The gateways of the other cluster must list
-    /// this cluster too. Lanes are faster on short links, but an observer of the link can tell their flows apart.
-    #[schemars(inner(pattern("^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")))]
+    /// Clusters with which busy flows may move to lanes between the gateways, or `*` for all near clusters. The gateways of the
+    /// other cluster must allow it too. Lanes are faster on short links, but an observer of the link can tell their flows apart.
+    #[schemars(inner(pattern(r"^(\*|[a-z0-9]([-a-z0-9]*[a-z0-9])?)$")))]
     pub splice_with: Vec<String>,
 }
 
@@ -231,10 +231,38 @@ fn check_drain(file: &File) -> Result<(), InvalidField> {
     check_range("drain_seconds", file.drain_seconds, 0..=DRAIN_MAX_SECONDS)
 }
 
+/// What to do about an invalid entry of [`Tunnel::splice_with`].
+pub const SPLICE_HINT: &str = "list the names of clusters, or '*' for all near clusters";
+
+/// The clusters that [`Tunnel::splice_with`] allows.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct SplicedClusters {
+    /// The list has [`EVERY_CLUSTER`].
+    pub has_every_cluster: bool,
+    /// Its other entries.
+    pub named: BTreeSet<ClusterName>,
+}
+
+impl SplicedClusters {
+    /// Reads the entries of the list.
+    pub fn parse(entries: &[impl AsRef<str>]) -> Result<Self, NameError> {
+        let entries = || entries.iter().map(AsRef::as_ref);
+        Ok(Self {
+            has_every_cluster: entries().any(|entry| entry == EVERY_CLUSTER),
+            named: entries().filter(|entry| *entry != EVERY_CLUSTER).map(ClusterName::new).collect::<Result<_, _>>()?,
+        })
+    }
+
+    /// Whether the list allows a cluster.
+    pub fn contains(&self, cluster: &ClusterName) -> bool {
+        self.has_every_cluster || self.named.contains(cluster)
+    }
+}
+
 impl Tunnel {
-    /// The valid names in `splice_with`.
-    pub fn spliced_clusters(&self) -> BTreeSet<ClusterName> {
-        self.splice_with.iter().flat_map(ClusterName::new).collect()
+    /// The clusters in `splice_with`; none if the list is invalid.
+    pub fn spliced_clusters(&self) -> SplicedClusters {
+        SplicedClusters::parse(&self.splice_with).unwrap_or_default()
     }
 
     fn check(&self) -> Result<(), InvalidField> {
@@ -251,9 +279,9 @@ impl Tunnel {
             let why = "lanes need the TCP port, which tunnel.fallback: false closes";
             return Err(InvalidField::new("splice_with", why, "remove one of the two settings"));
         }
-        match self.splice_with.iter().find_map(|name| ClusterName::new(name).err()) {
-            Some(error) => Err(InvalidField::new("splice_with", error.to_string(), "list the names of clusters")),
-            None => Ok(()),
+        match SplicedClusters::parse(&self.splice_with) {
+            Ok(_) => Ok(()),
+            Err(error) => Err(InvalidField::new("splice_with", error.to_string(), SPLICE_HINT)),
         }
     }
 }

@@ -262,7 +262,8 @@ async fn admit(
     record.revision = decision.revision;
     record.reasons = decision.reasons;
     let candidates = decision.outcome.map_err(|denial| (denial, denial_message(&parsed.request)))?;
-    let splices = context.splices_with(&cluster.name);
+    // A lane would not survive the next change of the peer's address.
+    let splices = context.splices_with(&cluster.name) && !io.flows().has_migrated();
     if parsed.request.mode == TunnelMode::Probe {
         if let Some(to) = &parsed.header.relay_to {
             record.relayed(to);

@@ -239,6 +239,7 @@ mod tests {
             ("tunnel: {batches: sometimes}\n", "batches"),
             ("tunnel: {conections: 2}\n", "conections"),
             ("tunnel: {splice_with: [West]}\n", "tunnel.splice_with"),
+            ("tunnel: {splice_with: ['*', 'w*']}\n", "tunnel.splice_with"),
             ("tunnel: {splice_with: [west], fallback: false}\n", "tunnel.splice_with"),
             ("tunnel: null\n", "tunnel"),
         ] {

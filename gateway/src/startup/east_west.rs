@@ -158,7 +158,7 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
     let ended = parts.shutdown.ended();
     let states = cluster_states::follow(parts.registry.clone(), parts.view.clone(), Arc::clone(&paths), ended.clone());
     telemetry::spawn(states);
-    telemetry::spawn(super::splice_names::warn_of_unknown(parts.lanes.splice_with.clone(), parts.view.clone()));
+    telemetry::spawn(super::splice_names::warn_of_unknown(parts.lanes.splice_with.named.clone(), parts.view.clone()));
     let (connections, own_connections) = mpsc::unbounded_channel();
     let own = OwnGateway { name: parts.name.clone(), connections };
     let (unmeshed_servers, listeners, live) = start_unmeshed_engines(&parts, own, hbone.ip(), &metrics);

@@ -11,6 +11,7 @@ use proxy::hbone::{Connecting, H2Client, H2Io};
 use proxy::overload::{Cost, OverloadReport, Resource, Share, Shares};
 use proxy::transport::lane::{self, Lane, LaneToken, Laned};
 use proxy::transport::tunnel;
+use settings::gateway::SplicedClusters;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
@@ -49,7 +50,11 @@ struct Flow {
 type Change = fn(&mut GatewayComponents);
 
 fn splicing(parts: &mut GatewayComponents) {
-    parts.lanes.splice_with = [cluster("east"), cluster("west")].into();
+    parts.lanes.splice_with = SplicedClusters::parse(&["east", "west"]).unwrap();
+}
+
+fn splicing_with_all(parts: &mut GatewayComponents) {
+    parts.lanes.splice_with = SplicedClusters::parse(&["*"]).unwrap();
 }
 
 async fn connect_lane(address: SocketAddr, credentials: Credentials, token: LaneToken) -> std::io::Result<Lane> {
@@ -173,12 +178,31 @@ async fn a_busy_flow_moves_on_both_hops_and_is_counted_as_before() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_flow_stays_on_quic_where_a_nat_has_changed_its_address_and_survives_the_next_change() {
+    let clusters = Clusters::start(&Trust::new(), [splicing_with_all; 2]).await;
+    clusters.middlebox.rebind();
+
+    let mut flow = clusters.open(Some(clusters.east.hbone())).await;
+    flow.exchange_until(|| clusters.lanes()[0] == 1).await;
+    for _ in 0..8 {
+        flow.exchange().await;
+    }
+    assert_eq!(clusters.lanes(), [1, 0, 0]);
+
+    clusters.middlebox.rebind();
+    flow.exchange().await;
+    flow.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_hop_moves_only_if_both_of_its_ends_want_it() {
     let no_sidecar_lanes: Change = |parts| {
         splicing(parts);
         parts.lanes.sidecars = false;
     };
-    let cases: [([Change; 2], bool, [u64; 3]); 4] = [
+    let cases: [([Change; 2], bool, [u64; 3]); 6] = [
+        ([splicing_with_all; 2], true, [1, 1, 1]),
+        ([splicing_with_all, |_| {}], true, [1, 0, 0]),
         ([splicing, |_| {}], true, [1, 0, 0]),
         ([|_| {}, splicing], true, [1, 0, 0]),
         ([no_sidecar_lanes, splicing], true, [0, 1, 1]),

@@ -1,11 +1,9 @@
 //! The settings of tunnels and lanes.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
-use mesh::model::ClusterName;
 use mesh::timers::{NAT_KEEP_ALIVE, SITE_KEEP_ALIVE};
-use settings::gateway::{Congestion, Tunnel};
+use settings::gateway::{Congestion, SplicedClusters, Tunnel};
 
 /// How tunnels are run; see docs/concepts/tunnels.md.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -78,11 +76,11 @@ pub struct LaneSettings {
     /// Between the proxies of this cluster and the gateway.
     pub sidecars: bool,
     /// Between the gateway and those of these clusters, if they allow it too.
-    pub splice_with: BTreeSet<ClusterName>,
+    pub splice_with: SplicedClusters,
 }
 
 impl Default for LaneSettings {
     fn default() -> Self {
-        Self { sidecars: true, splice_with: BTreeSet::new() }
+        Self { sidecars: true, splice_with: SplicedClusters::default() }
     }
 }

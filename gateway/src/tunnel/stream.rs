@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
@@ -365,6 +365,8 @@ struct ConnectionFlowsInner {
 #[derive(Debug)]
 struct QuicParts {
     connection: quinn::Connection,
+    /// The peer's address in the handshake.
+    first_address: SocketAddr,
     windows: Windows,
     datagrams: Arc<DatagramDemux>,
     reserve: SendReserve,
@@ -381,7 +383,8 @@ impl ConnectionFlows {
         windows.apply(connection);
         let datagrams = DatagramDemux::spawn(connection.clone());
         let reserve = SendReserve::new(connection.clone(), windows.send);
-        Self::new_inner(Some(QuicParts { connection: connection.clone(), windows, datagrams, reserve }))
+        let first_address = connection.remote_address();
+        Self::new_inner(Some(QuicParts { connection: connection.clone(), first_address, windows, datagrams, reserve }))
     }
 
     fn new_inner(quic: Option<QuicParts>) -> Self {
@@ -401,6 +404,11 @@ impl ConnectionFlows {
         let bits_per_second = connection.congestion_state().metrics().pacing_rate?;
         // A few lost packets can end the controller's search too.
         (connection.stats().udp_tx.bytes >= BULK_BYTES).then_some(bits_per_second / 8)
+    }
+
+    /// Whether the peer of a QUIC connection has another address than at first, as after a change at a NAT.
+    pub(crate) fn has_migrated(&self) -> bool {
+        self.0.quic.as_ref().is_some_and(|quic| quic.connection.remote_address() != quic.first_address)
     }
 
     /// The address at which this end receives the packets of a QUIC connection.

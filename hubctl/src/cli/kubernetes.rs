@@ -157,9 +157,9 @@ pub(crate) struct GatewayOptions {
     #[arg(long = "gateway-idle-timeout-seconds", value_name = "SECONDS")]
     #[arg(value_parser = clap::value_parser!(u8).range(5..=120))]
     pub(crate) idle_timeout_seconds: Option<u8>,
-    /// Let busy flows to and from this cluster move to lanes between the gateways; that cluster must allow it too
+    /// Cluster with which busy flows may move to lanes between the gateways, or `*` for all near ones; it must allow that too
     #[arg(long = "gateway-splice-with", value_name = "CLUSTER", value_delimiter = ',')]
-    #[arg(value_parser = |name: &str| mesh::model::ClusterName::new(name).map(|name| name.to_string()))]
+    #[arg(value_parser = |entry: &str| settings::gateway::SplicedClusters::parse(&[entry]).map(|_| entry.to_owned()))]
     pub(crate) splice_with: Vec<String>,
     /// Whether busy flows may move to lanes between sidecars and the gateways [default: true]
     #[arg(long = "gateway-sidecar-lanes", value_name = "BOOL")]

@@ -50,9 +50,9 @@ pub struct ClusterSpec {
     pub name: ClusterName,
     /// East-west gateways, at least one.
     pub gateways: u64,
-    /// Clusters with which busy flows may move to lanes between the gateways, if they list this one too.
+    /// Clusters with which busy flows may move to lanes between the gateways, if they allow it too. `*` stands for all.
     #[serde(default)]
-    pub splice_with: Vec<ClusterName>,
+    pub splice_with: Vec<String>,
     /// Whether busy flows may move to lanes between sidecars and the gateways; `None`: the gateways' default.
     #[serde(default)]
     pub sidecar_lanes: Option<bool>,

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use mesh::model::{ClusterName, MeshId, Namespace};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use settings::gateway::SplicedClusters;
 use settings::hub::Hub;
 use settings::{ClusterConfig, InvalidField, Overrides};
 use wan::Problem;
@@ -102,15 +103,21 @@ fn cluster(path: &str, value: &Value, problems: &mut Problems) -> Option<Cluster
     let workloads: Vec<_> = listed.iter().filter_map(|(path, value)| workload(path, value, problems)).collect();
     in_cluster(&reader, &workloads, problems);
     let edges = edges(&reader, problems);
-    let listed = reader.list("spliceWith", problems);
-    let cluster_name =
-        |(path, value): &(String, &Value)| name(path, ClusterName::new(text(path, value, problems)?), problems);
-    let splice_with = listed.iter().filter_map(cluster_name).collect();
+    let splice_with = splice_with(&reader, problems);
     let sidecar_lanes = reader.flag("sidecarLanes", problems);
     let config = config(path, value, ClusterConfig::check, problems);
     let values = values(path, value, problems);
     let dialling = dialling(&reader, problems);
     Some(ClusterSpec { name: named?, gateways, splice_with, sidecar_lanes, dialling, config, values, edges, workloads })
+}
+
+fn splice_with(reader: &Reader<'_>, problems: &mut Problems) -> Vec<String> {
+    let listed = reader.list("spliceWith", problems);
+    let entry = |(path, value): &(String, &Value)| {
+        let entry = text(path, value, problems)?;
+        name(path, SplicedClusters::parse(&[&entry]), problems).map(|_| entry)
+    };
+    listed.iter().filter_map(entry).collect()
 }
 
 fn dialling(reader: &Reader<'_>, problems: &mut Problems) -> Dialling {

@@ -121,7 +121,7 @@ fn the_chart_of_a_member_has_the_objects_of_hubctl() {
         addresses: ["a.example:1", "[fd00::1]:2", "192.0.2.1:3"].map(str::to_owned).into(),
         annotations: [("note".to_owned(), AWKWARD.to_owned())].into(),
         idle_timeout_seconds: Some(20),
-        splice_with: vec!["west".to_owned(), "1".to_owned()],
+        splice_with: vec!["west".to_owned(), "1".to_owned(), "*".to_owned()],
         sidecar_lanes: Some(false),
         port: Some(443),
         outbound_only: false,

@@ -55,7 +55,7 @@ pub(crate) struct Gateways {
     #[schemars(range(min = 5, max = 120))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) idle_timeout_seconds: Option<u8>,
-    /// Clusters with which busy flows may move to lanes between the gateways. Each of them must list this cluster too.
+    /// Clusters with which busy flows may move to lanes between the gateways, or `*` for all near clusters. Each must allow it too.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) splice_with: Vec<String>,
     /// Whether busy flows may move to lanes between sidecars and the gateways of this cluster. The default is `true`.

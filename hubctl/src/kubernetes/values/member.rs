@@ -191,8 +191,8 @@ fn check(gateways: &Gateways) -> Result<()> {
     if gateways.port == Some(0) {
         return out_of_range("port", "1 to 65535");
     }
-    if let Some(error) = gateways.splice_with.iter().find_map(|name| mesh::model::ClusterName::new(name).err()) {
-        return Err(Hint::error(format!("gateways.spliceWith: {error}"), "list the names of clusters"));
+    if let Err(error) = settings::gateway::SplicedClusters::parse(&gateways.splice_with) {
+        return Err(Hint::error(format!("gateways.spliceWith: {error}"), settings::gateway::SPLICE_HINT));
     }
 
     if gateways.outbound_only && !gateways.splice_with.is_empty() {

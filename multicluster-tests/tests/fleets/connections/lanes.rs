@@ -14,7 +14,7 @@ name: lanes
 mesh: demo
 hub: {nodes: 1}
 clusters:
-  - {name: east, spliceWith: [west], workloads: [{name: web}]}
+  - {name: east, spliceWith: ['*'], workloads: [{name: web}]}
   - name: west
     spliceWith: [east]
     workloads: [{name: far, export: true, ports: [{name: tcp, port: 9000, protocol: tcp}]}]
