@@ -58,7 +58,8 @@ pub struct RelayTarget {
 }
 /// On a reverse connection (ALPN `isthmus-reverse/1` or `isthmus-reverse-h2/1`), the gateway that was dialled opens the streams.
 /// It sends the byte 0 on the first stream, and gets this message with a length prefix. Then it echoes each heartbeat of the
-/// dialler: the byte 1 while earlier echoes are overdue, otherwise 0. The echo is 1 while another process has the dialler's name.
+/// dialler: the byte 1 while earlier answers are overdue, otherwise 0. The echo is 1 while another process has the dialler's name.
+/// The heartbeat 2 is like 0, but needs an echo only if that differs from the last one, or from 0 at first.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReverseHello {
     /// The dialler's name.

@@ -18,6 +18,7 @@ use tokio::time::timeout;
 use crate::records::lane_meter::ConnectionLanes;
 use crate::records::metrics::{PathCounters, PathLabels};
 use crate::records::wire_meter::{WireMeter, WireTotals};
+use crate::tunnel::heartbeat::Heartbeats;
 use crate::tunnel::opener::Opener;
 use crate::tunnel::quic::congestion_window;
 use crate::tunnel::quic::renewal::QuicRenewals;
@@ -50,8 +51,7 @@ pub(super) struct RemoteDialler {
     pub(super) is_proxied: bool,
     pub(super) holder_epoch: mesh::model::HolderEpoch,
     pub(super) instance: u64,
-    /// It gets no answers from this gateway, so its heartbeats are no sign of health.
-    pub(super) is_unheard: AtomicBool,
+    pub(super) heartbeats: Heartbeats,
     /// It still runs, but another process has taken its name.
     pub(super) is_displaced: AtomicBool,
 }

@@ -14,7 +14,7 @@ use super::Paths;
 use super::arrivals::{ArrivalKey, Arrivals};
 use super::connection::{EstablishedConnection, Origin, RemoteDialler};
 use super::holders::Candidate;
-use crate::tunnel::heartbeat;
+use crate::tunnel::heartbeat::{self, Heartbeats};
 use crate::tunnel::opener::Opener;
 use crate::tunnel::stream::TunnelIo;
 
@@ -56,7 +56,7 @@ impl Offer<'_> {
         tokio::select! {
             biased;
             () = offer => {}
-            _ = heartbeat::echo(io, &self.dialler.is_unheard, is_passed_over) => {}
+            _ = heartbeat::echo(io, &self.dialler.heartbeats, is_passed_over) => {}
         }
     }
 }
@@ -92,7 +92,7 @@ impl Paths {
                 is_proxied: hello.is_proxied,
                 holder_epoch: hello.tenure.into(),
                 instance: hello.instance,
-                is_unheard: false.into(),
+                heartbeats: Heartbeats::default(),
                 is_displaced: false.into(),
             }),
             wire: &wire,

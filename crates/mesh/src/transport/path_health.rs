@@ -18,6 +18,8 @@ const BUSY_BYTES: u64 = 16 << 10;
 pub struct Observation {
     /// When the peer last showed that it hears this end. Over QUIC, that takes an acknowledgement.
     pub answered_at: Option<Instant>,
+    /// When a heartbeat of the peer last arrived. It is no answer, but the peer reports a silence, so idle probes can wait.
+    pub heartbeat_at: Option<Instant>,
     /// When a flow last sent something.
     pub written_at: Option<Instant>,
     /// The bytes of both directions so far.
@@ -69,6 +71,7 @@ pub struct PathHealth {
     /// The longest time between probes.
     probe_interval: Duration,
     answered_at: Instant,
+    heartbeat_at: Instant,
     probed_at: Instant,
     bytes_at_probe: u64,
     requested: Option<ProbeReason>,
@@ -85,6 +88,7 @@ impl PathHealth {
             rtt: Duration::ZERO,
             probe_interval: PROBE_IDLE_HEARD,
             answered_at: now,
+            heartbeat_at: now,
             probed_at: now,
             bytes_at_probe: 0,
             requested: None,
@@ -101,6 +105,7 @@ impl PathHealth {
     pub fn observe(&mut self, now: Instant, observation: Observation) -> Vec<PathAction> {
         let mut actions = Vec::new();
         self.rtt = observation.rtt;
+        self.heartbeat_at = observation.heartbeat_at.unwrap_or(self.heartbeat_at);
         self.silence.observe(now);
 
         if let Some(answered_at) = observation.answered_at.filter(|at| *at > self.answered_at) {
@@ -169,7 +174,8 @@ impl PathHealth {
         match self.state {
             State::Doubted | State::Ejected => self.probed_at + PROBE_UNANSWERED,
             State::Answering | State::Asked(_) => {
-                (self.probed_at + self.probe_interval).min(self.probed_at.max(self.answered_at) + PROBE_IDLE)
+                let idle_since = self.probed_at.max(self.answered_at).max(self.heartbeat_at);
+                (self.probed_at + self.probe_interval).min(idle_since + PROBE_IDLE)
             }
         }
     }

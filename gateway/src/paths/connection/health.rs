@@ -8,6 +8,7 @@ use mesh::transport::{Observation, PathAction, ProbeReason};
 use telemetry::{next_tick, until};
 
 use super::{Connection, ConnectionState, Origin};
+use crate::tunnel::heartbeat::Heartbeats;
 
 impl Connection {
     /// For how long an answer has been due.
@@ -61,6 +62,7 @@ impl Connection {
         self.writes.set_resting(true);
         let observation = Observation {
             answered_at: self.answered_at(),
+            heartbeat_at: self.heartbeats().and_then(Heartbeats::last),
             written_at: self.writes.last(),
             bytes: totals.sent_bytes + totals.received_bytes,
             rtt: self.rtt(),
@@ -75,8 +77,15 @@ impl Connection {
         actions
     }
 
+    fn heartbeats(&self) -> Option<&Heartbeats> {
+        match &self.origin {
+            Origin::Reverse(dialler) => Some(&dialler.heartbeats),
+            Origin::Dialled | Origin::Relayed(_) => None,
+        }
+    }
+
     fn is_unheard(&self) -> bool {
-        matches!(&self.origin, Origin::Reverse(dialler) if dialler.is_unheard.load(Ordering::Relaxed))
+        self.heartbeats().is_some_and(Heartbeats::are_unanswered)
     }
 
     /// When a round trip that began here was last completed.

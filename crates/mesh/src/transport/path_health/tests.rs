@@ -15,6 +15,8 @@ struct Simulation {
     /// The process does not run then.
     pause: Range<u64>,
     alarms: Vec<u64>,
+    /// The peer's heartbeats arrive until then.
+    heartbeats_until: u64,
 }
 
 #[derive(Debug, Default)]
@@ -24,8 +26,15 @@ struct Log {
     doubted_for: u64,
 }
 
-const IDLE: Simulation =
-    Simulation { rtt: 40, write_interval: None, bytes_per_write: 100, outage: 0..0, pause: 0..0, alarms: Vec::new() };
+const IDLE: Simulation = Simulation {
+    rtt: 40,
+    write_interval: None,
+    bytes_per_write: 100,
+    outage: 0..0,
+    pause: 0..0,
+    alarms: Vec::new(),
+    heartbeats_until: 0,
+};
 
 fn in_use() -> Simulation {
     Simulation { write_interval: Some(10), ..IDLE }
@@ -36,8 +45,13 @@ impl Simulation {
         let start = Instant::now();
         let at = |ms| start + Duration::from_millis(ms);
         let mut health = PathHealth::new(start);
-        let mut observation =
-            Observation { answered_at: None, written_at: None, bytes: 0, rtt: Duration::from_millis(self.rtt) };
+        let mut observation = Observation {
+            answered_at: None,
+            heartbeat_at: None,
+            written_at: None,
+            bytes: 0,
+            rtt: Duration::from_millis(self.rtt),
+        };
         let mut answers = Vec::new();
         let mut deadline = None;
         let mut log = Log::default();
@@ -47,6 +61,10 @@ impl Simulation {
             if is_write {
                 observation.written_at = Some(at(ms));
                 observation.bytes += self.bytes_per_write;
+            }
+
+            if ms < self.heartbeats_until && u128::from(ms) % HEARTBEAT_INTERVAL.as_millis() == 0 {
+                observation.heartbeat_at = Some(at(ms));
             }
 
             let is_alarm = self.alarms.contains(&ms) && health.request_probe(ProbeReason::Alarm, at(ms));
@@ -88,6 +106,16 @@ fn a_connection_in_use_is_doubted_within_half_a_second_or_four_round_trips() {
             assert!(log.times(PathAction::Eject)[0] - begin >= (4 * rtt).max(1_000) - 10, "{rtt} ms: {log:?}");
         }
     }
+}
+
+#[test]
+fn heartbeats_replace_idle_probes_but_end_no_doubt() {
+    let idle = Simulation { heartbeats_until: 31_000, ..IDLE }.run(36_000);
+    assert_eq!(idle.times(PathAction::Probe), [35_000]);
+
+    let one_way = Simulation { outage: 3_000..u64::MAX, ..in_use() };
+    let with_heartbeats = Simulation { heartbeats_until: u64::MAX, ..one_way.clone() };
+    assert_eq!(with_heartbeats.run(20_000).actions, one_way.run(20_000).actions);
 }
 
 #[test]
@@ -149,7 +177,13 @@ fn a_dead_connection_is_ejected_however_seldom_the_process_runs() {
     let start = Instant::now();
     let mut health = PathHealth::new(start);
     let written_at = start + Duration::from_millis(1);
-    let observation = Observation { answered_at: None, written_at: Some(written_at), bytes: 0, rtt: Duration::ZERO };
+    let observation = Observation {
+        answered_at: None,
+        heartbeat_at: None,
+        written_at: Some(written_at),
+        bytes: 0,
+        rtt: Duration::ZERO,
+    };
 
     let mut look = |number| health.observe(written_at + EJECT_MIN * 2 * number, observation);
     assert_eq!((0..10).find(|number| look(*number).contains(&PathAction::Eject)), Some(4), "300 ms of silence each");

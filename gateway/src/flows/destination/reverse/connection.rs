@@ -14,7 +14,8 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::flows::context::Context;
 use crate::flows::destination::{quic, tcp};
 use crate::paths::{Target, dial};
-use crate::tunnel::heartbeat::{self, Echoes};
+use crate::tunnel::heartbeat::{self, Answers, Echoes};
+use crate::tunnel::opener::Opener;
 use crate::tunnel::stream::ConnectionFlows;
 
 /// How often a connection that is no longer needed is checked for streams.
@@ -36,16 +37,17 @@ impl ReverseConnection {
     ) -> Result<Self, String> {
         let paths = context.paths.context();
         let (sender, first_stream) = oneshot::channel();
-        let (serving, socket) = match transport {
+        let (serving, answers) = match transport {
             Transport::Quic => {
                 let connected = dial::quic(paths, target, 0, api::REVERSE_ALPN).await?;
-                (telemetry::spawn(quic::serve(Arc::clone(context), connected, Some(sender))), None)
+                let answers = Answers::Acknowledgements(Opener::Quic(connected.0.clone()));
+                (telemetry::spawn(quic::serve(Arc::clone(context), connected, Some(sender))), answers)
             }
             Transport::Tcp => {
                 let dialled = dial::tcp(paths, target, api::REVERSE_TCP_ALPN).connect().await?;
                 let serving = tcp::serve(Arc::clone(context), dialled.stream, dialled.peer, Some(sender));
                 // Tracked: draining waits until the last stream's end has been sent.
-                (context.shutdown.spawn(serving), Some(dialled.bytes))
+                (context.shutdown.spawn(serving), Answers::Bytes(dialled.bytes))
             }
         };
         let serving = AbortOnDropHandle::new(serving);
@@ -72,7 +74,7 @@ impl ReverseConnection {
                 biased;
                 () = draining.cancelled() => drop(serving.detach()),
                 // This ends the connection too: without heartbeats, nothing would replace it.
-                _ = heartbeat::send(io, rtt, socket.as_deref(), &echoes) => {}
+                _ = heartbeat::send(io, rtt, answers, &echoes) => {}
                 () = until_unused(&retired, &flows) => {}
             }
             echoes.set_missing(true);
