@@ -129,7 +129,7 @@ pub(crate) async fn follow(
         let rows = rows(&view.borrow().clone(), &paths.rows(), identity::now_ms());
         gauges.set(&rows, &mut known);
         report_outages(&mut outages, &rows, &paths);
-        if ended.run_until_cancelled(tokio::time::sleep(PERIOD)).await.is_none() {
+        if ended.run_until_cancelled(telemetry::next_tick(PERIOD)).await.is_none() {
             return;
         }
     }

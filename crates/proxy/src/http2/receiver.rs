@@ -9,10 +9,12 @@ use std::task::{Context, Poll, Wake, Waker};
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::FutureExt;
 use h2::RecvStream;
 use http::HeaderMap;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
+use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::meter::{ConnectionMeter, StreamMeter};
@@ -58,8 +60,26 @@ struct Queue {
 /// `h2` wakes one task for a stream. This wakes the reader, and the task that compacts.
 #[derive(Debug, Default)]
 struct Wakers {
+    /// Set while the reader waits for a frame.
     reader: Mutex<Option<Waker>>,
     may_have_frames: Notify,
+}
+
+impl Wakers {
+    /// Resolves when frames may wait. A lone message that the reader has taken at once does not count, so a quiet stream
+    /// starts no timer. A busy one does, because that costs less than a look at each frame.
+    async fn until_frames_may_wait(&self) {
+        loop {
+            let quiet_since = Instant::now();
+            self.may_have_frames.notified().await;
+            // The read of the same frame has notified too.
+            self.may_have_frames.notified().now_or_never();
+
+            if quiet_since.elapsed() < COMPACT_AFTER || self.reader.lock().is_none() {
+                return;
+            }
+        }
+    }
 }
 
 impl Wake for Wakers {
@@ -155,6 +175,7 @@ impl Compacted {
         *self.wakers.reader.lock() = Some(cx.waker().clone());
         let data = self.queue.lock().poll_next();
         if data.is_ready() {
+            *self.wakers.reader.lock() = None;
             // The reader may never come back, and `h2` reports further frames only after a poll that found none.
             self.wakers.may_have_frames.notify_one();
         }
@@ -169,7 +190,7 @@ async fn compact(queue: Weak<Mutex<Queue>>, wakers: Arc<Wakers>) {
         if queue.upgrade().is_none_or(|queue| queue.lock().take_waiting_frames().is_ready()) {
             return;
         }
-        wakers.may_have_frames.notified().await;
+        wakers.until_frames_may_wait().await;
     }
 }
 
@@ -247,6 +268,14 @@ mod tests {
             let _response = respond.send_response(Response::new(()), false).unwrap();
             telemetry::spawn(async move { server.accept().await.map(drop) });
             let mut receiver = Receiver::of_flow(request.into_body(), &ConnectionMeter::default());
+
+            // The reader takes a lone message, waits for the next, and then never comes back.
+            tokio::time::sleep(COMPACT_AFTER * 3).await;
+            sender.send_data(Bytes::from_static(b"lone"), false).unwrap();
+            assert_eq!(poll_fn(|cx| receiver.poll_data(cx)).await.unwrap().unwrap(), "lone");
+            assert!(poll_fn(|cx| receiver.poll_data(cx)).now_or_never().is_none());
+            tokio::time::sleep(COMPACT_AFTER * 3).await;
+
             let sent: Vec<u8> = (0..=255).cycle().take(20_000).collect();
             for message in sent.chunks(20) {
                 sender.send_data(Bytes::copy_from_slice(message), false).unwrap();

@@ -12,7 +12,7 @@ use mesh::request::{MemoryLevel, flows_to_shed, memory_for_flows};
 use prometheus_client::metrics::gauge::Gauge;
 use telemetry::{MemoryLimit, Registry};
 
-use super::pressure::{ReadPause, forget_activity, set_memory_limit, set_tight, wait_for_activity};
+use super::pressure::{ReadPause, Rest, UNREAD_PER_FLOW, set_memory_limit, set_tight};
 use super::report::{OverloadReport, Resource};
 use super::share::{Account, Cost, Shares};
 
@@ -20,10 +20,8 @@ use super::share::{Account, Cost, Shares};
 const GROWTH_PER_MS: u64 = 4 << 20;
 /// The shortest and the longest time between two measurements.
 const INTERVAL: (Duration, Duration) = (Duration::from_millis(2), Duration::from_secs(1));
-/// The longest time that is added to an interval while nothing happens.
-const IDLE_INTERVAL: Duration = Duration::from_secs(4);
-/// Bytes that can arrive for a flow although it reads nothing: the largest window, or a socket's buffer.
-const UNREAD_PER_FLOW: u64 = 32 << 20;
+/// The time between two measurements while too little happens to make memory tight.
+const QUIET_INTERVAL: Duration = Duration::from_secs(5);
 /// How long reading may pause for the flows that were shed to end.
 const PAUSE_MAX: Duration = Duration::from_millis(250);
 /// How often freed memory is returned to the kernel, and shedding is tried again, while the memory does not grow.
@@ -66,7 +64,7 @@ impl MemoryGuard {
         // The memory after the last attempt to free some. Trying again at once would only pause the proxy.
         let (mut settled, mut settled_at) = (0, Instant::now());
         while let Some(account) = self.account.upgrade() {
-            forget_activity();
+            let rest = Rest::begin();
             self.follow_limit(&account);
             let limit = self.limit.bytes;
             set_memory_limit(limit);
@@ -85,10 +83,15 @@ impl MemoryGuard {
             self.utilization.set(ledger.utilization());
             drop(ledger);
             drop(account);
+
             let until_scarce = (limit / 4 * 3).saturating_sub(used).max(limit / 64);
-            park_timeout(Duration::from_millis(until_scarce / GROWTH_PER_MS).clamp(INTERVAL.0, INTERVAL.1));
-            if may_wait_for_activity(limit, used, flows) {
-                wait_for_activity(IDLE_INTERVAL);
+            let interval = Duration::from_millis(until_scarce / GROWTH_PER_MS).clamp(INTERVAL.0, INTERVAL.1);
+            let due = Instant::now() + interval;
+            if let Some(bytes) = allowance(limit, used, flows) {
+                rest.until_spent(bytes, QUIET_INTERVAL);
+            }
+            if let Some(left) = due.checked_duration_since(Instant::now()) {
+                park_timeout(left);
             }
         }
     }
@@ -139,10 +142,10 @@ impl MemoryGuard {
     }
 }
 
-/// Whether memory cannot become tight before something is read or a flow begins.
-fn may_wait_for_activity(limit: u64, used: u64, flows: usize) -> bool {
+/// The bytes that reads and new flows can add before memory may be tight; `None` if the open flows alone can make it so.
+fn allowance(limit: u64, used: u64, flows: usize) -> Option<u64> {
     let unread = UNREAD_PER_FLOW.saturating_mul(flows.try_into().unwrap_or(u64::MAX));
-    MemoryLevel::of(limit, used.saturating_add(unread).min(limit)) < MemoryLevel::Tight
+    (limit / 2).checked_sub(used.saturating_add(unread))
 }
 
 #[cfg(test)]
@@ -151,9 +154,10 @@ mod tests {
 
     #[test]
     fn the_guard_sleeps_only_while_its_open_flows_cannot_fill_the_memory() {
-        let limit = 1 << 30;
-        assert!(may_wait_for_activity(limit, 20 << 20, 4));
-        assert!(!may_wait_for_activity(limit, 20 << 20, 100));
-        assert!(!may_wait_for_activity(limit, 900 << 20, 0));
+        let limit = 1000 << 20;
+        assert_eq!(allowance(limit, 20 << 20, 4), Some((500 - 20 - 4 * 32) << 20));
+        assert_eq!(MemoryLevel::of(limit, allowance(limit, 0, 0).unwrap() - 1), MemoryLevel::Plentiful);
+        assert_eq!(allowance(limit, 20 << 20, 100), None);
+        assert_eq!(allowance(limit, 900 << 20, 0), None);
     }
 }

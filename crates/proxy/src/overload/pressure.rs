@@ -1,7 +1,7 @@
 //! What the memory guard tells all connections of the process.
 
 use std::sync::LazyLock;
-use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicI64, AtomicU8, AtomicU64, Ordering};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
@@ -10,16 +10,22 @@ use tokio::sync::watch;
 
 static IS_TIGHT: LazyLock<watch::Sender<bool>> = LazyLock::new(watch::Sender::default);
 static MEMORY_LIMIT: AtomicU64 = AtomicU64::new(u64::MAX);
-/// What the guard wants of readers: [`PAUSED`] and [`AWAITS_ACTIVITY`]. They share a byte, so that a read checks only one.
+/// What the guard wants of readers: [`PAUSED`] and [`HAS_ALLOWANCE`]. They share a byte, so that a read checks only one.
 static GATE: AtomicU8 = AtomicU8::new(0);
 static PAUSED_READERS: Mutex<Vec<Waker>> = Mutex::new(Vec::new());
+/// The bytes by which the process may grow before the guard must measure again.
+static ALLOWANCE: AtomicI64 = AtomicI64::new(0);
 /// Wakes the guard. Its lock is that of the paused readers.
-static ACTIVITY: Condvar = Condvar::new();
+static ALLOWANCE_SPENT: Condvar = Condvar::new();
 
 /// Flows are being shed.
 const PAUSED: u8 = 1;
-/// Nothing was read, and no flow has begun, since [`forget_activity`].
-const AWAITS_ACTIVITY: u8 = 2;
+/// Some of the [`ALLOWANCE`] is left, so reads and new flows must be subtracted from it.
+const HAS_ALLOWANCE: u8 = 2;
+/// The bytes that one read is taken to add. The largest fills a pipe.
+const GROWTH_PER_READ: u64 = 1 << 20;
+/// Bytes that can arrive for a flow although it reads nothing: the largest window, or a socket's buffer.
+pub(super) const UNREAD_PER_FLOW: u64 = 32 << 20;
 
 /// The memory limit of the process, in bytes.
 pub(crate) fn memory_limit() -> u64 {
@@ -53,7 +59,7 @@ pub(crate) fn poll_may_read(cx: &Context<'_>) -> Poll<()> {
 
 #[cold]
 fn pass_gate(cx: &Context<'_>) -> Poll<()> {
-    note_activity();
+    spend_allowance(GROWTH_PER_READ);
     let mut readers = paused_readers();
     if GATE.load(Ordering::Relaxed) & PAUSED == 0 {
         return Poll::Ready(());
@@ -62,23 +68,32 @@ fn pass_gate(cx: &Context<'_>) -> Poll<()> {
     Poll::Pending
 }
 
-/// Tells the guard that the process may be about to use more memory.
-pub(super) fn note_activity() {
-    if GATE.load(Ordering::Relaxed) & AWAITS_ACTIVITY != 0 {
+/// Tells the guard that the process may be about to use so many more bytes.
+pub(super) fn spend_allowance(bytes: u64) {
+    let bytes = i64::try_from(bytes).unwrap_or(i64::MAX);
+    if GATE.load(Ordering::Relaxed) & HAS_ALLOWANCE != 0 && ALLOWANCE.fetch_sub(bytes, Ordering::Relaxed) <= bytes {
         let _locked = paused_readers();
-        GATE.fetch_and(!AWAITS_ACTIVITY, Ordering::Relaxed);
-        ACTIVITY.notify_all();
+        GATE.fetch_and(!HAS_ALLOWANCE, Ordering::Relaxed);
+        ALLOWANCE_SPENT.notify_all();
     }
 }
 
-/// See [`wait_for_activity`].
-pub(super) fn forget_activity() {
-    GATE.fetch_or(AWAITS_ACTIVITY, Ordering::Relaxed);
-}
+/// The guard's turn to sleep. It begins before a measurement, so that any read or new flow during that ends it.
+pub(super) struct Rest(());
 
-/// Blocks until something was read or a flow has begun since [`forget_activity`], or until the timeout.
-pub(super) fn wait_for_activity(timeout: Duration) {
-    ACTIVITY.wait_while_for(&mut paused_readers(), |_| GATE.load(Ordering::Relaxed) & AWAITS_ACTIVITY != 0, timeout);
+impl Rest {
+    pub(super) fn begin() -> Self {
+        ALLOWANCE.store(0, Ordering::Relaxed);
+        GATE.fetch_or(HAS_ALLOWANCE, Ordering::Relaxed);
+        Self(())
+    }
+
+    /// Blocks until reads and new flows may have used so many bytes, or until the timeout.
+    pub(super) fn until_spent(self, bytes: u64, timeout: Duration) {
+        ALLOWANCE.store(i64::try_from(bytes).unwrap_or(i64::MAX), Ordering::Relaxed);
+        let has_allowance = |_: &mut _| GATE.load(Ordering::Relaxed) & HAS_ALLOWANCE != 0;
+        ALLOWANCE_SPENT.wait_while_for(&mut paused_readers(), has_allowance, timeout);
+    }
 }
 
 /// Pauses all reading until it is dropped.

@@ -14,7 +14,7 @@ use mesh::request::{FlowMemory, Source};
 use parking_lot::{Mutex, MutexGuard};
 
 use super::ledger::{Entry, Ledger, WHOLE};
-use super::pressure::note_activity;
+use super::pressure::{UNREAD_PER_FLOW, spend_allowance};
 use super::report::{OverShare, OverloadReport, Resource};
 use super::send_queue;
 
@@ -245,7 +245,7 @@ impl Shares {
 
     fn charge(&self, share: &Share, source: Source, cost: Cost) -> Result<(), OverShare> {
         let Some(account) = &self.0 else { return Ok(()) };
-        note_activity();
+        spend_allowance(UNREAD_PER_FLOW);
 
         let (mut ledger, mut displaced) = (account.ledger(), Vec::new());
         let index = match share.0.place.get() {
