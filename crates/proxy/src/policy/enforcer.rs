@@ -140,7 +140,7 @@ impl PolicyEnforcer {
         // Authorizers must not mistake a client's header for a verified claim.
         tokens::remove_claim_headers(&policy.tokens, request.headers_mut());
         self.ask_authorizers(policy, downstream, request, evaluation).await?;
-        evaluation.claims = self.authenticate(policy, request, evaluation).await?.map(Arc::new);
+        evaluation.claims = self.authenticate(policy, request, evaluation).await?;
         let claims = evaluation.claims.clone();
         let claims = claims.as_deref();
         if !policy.authorization.is_empty() {
@@ -167,7 +167,7 @@ impl PolicyEnforcer {
         policy: &InboundPolicy,
         request: &mut Request<Body>,
         evaluation: &mut PolicyEvaluation,
-    ) -> Result<Option<Claims>, RefusalReason> {
+    ) -> Result<Option<Arc<Claims>>, RefusalReason> {
         if policy.tokens.is_empty() {
             return Ok(None);
         }

@@ -147,7 +147,7 @@ impl Reauthorizer {
             }
             self.enforcer.ask_authorizers(policy, downstream, &mut request, &mut evaluation).await?;
             if claims.is_none() {
-                *claims = self.enforcer.authenticate(policy, &mut request, &mut evaluation).await?.map(Arc::new);
+                *claims = self.enforcer.authenticate(policy, &mut request, &mut evaluation).await?;
             }
             evaluation.authorize(policy, downstream, &request, claims.as_deref())
         };

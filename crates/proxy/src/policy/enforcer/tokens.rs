@@ -57,7 +57,7 @@ impl From<jwt::TokenError> for TokenError {
 #[derive(Debug)]
 pub(super) struct VerifiedToken {
     /// The token's claims.
-    pub(super) claims: Claims,
+    pub(super) claims: Arc<Claims>,
     /// The rule that accepted it.
     pub(super) rule: Arc<TokenRule>,
 }
@@ -89,8 +89,7 @@ pub(super) async fn authenticate<B>(
             strip(&candidate, request);
         }
         if accepted.is_none() {
-            let claims = split_list_claims(token, rule);
-            accepted = Some(VerifiedToken { claims, rule: rule.clone() });
+            accepted = Some(VerifiedToken { claims: claims(&parsed, rule), rule: rule.clone() });
         }
     }
     if missing.is_empty() || is_cors_preflight(request) { Ok(accepted) } else { Err(TokenError::missing()) }
@@ -141,6 +140,12 @@ async fn check(
 
 /// Claims whose text is a list separated by spaces, in addition to those that a rule names.
 const SPACE_DELIMITED_CLAIMS: [&str; 2] = ["scope", "permission"];
+
+/// The claims as a rule reads them. The requests with one token share them, unless the rule names lists of its own.
+fn claims(parsed: &ParsedToken, rule: &TokenRule) -> Arc<Claims> {
+    let split = || Arc::new(split_list_claims(&parsed.token, rule));
+    if rule.space_delimited_claims.is_empty() { Arc::clone(parsed.usual_claims.get_or_init(split)) } else { split() }
+}
 
 fn split_list_claims(token: &Token, rule: &TokenRule) -> Claims {
     let mut all = token.payload.clone();

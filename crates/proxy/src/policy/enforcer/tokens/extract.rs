@@ -12,7 +12,7 @@ use crate::http::headers::set_path_and_query;
 
 /// A token, its locations, and the rules that extract it.
 pub(super) struct ExtractedToken<'a> {
-    pub(super) text: String,
+    pub(super) text: Arc<str>,
     pub(super) rules: Vec<&'a Arc<TokenRule>>,
     locations: Vec<TokenLocation>,
 }
@@ -49,12 +49,14 @@ pub(super) fn extract_tokens<'a, B>(rules: &'a [Arc<TokenRule>], request: &Reque
     found
 }
 
-fn tokens_for_rule<B>(rule: &TokenRule, request: &Request<B>) -> Vec<(TokenLocation, String)> {
+fn tokens_for_rule<B>(rule: &TokenRule, request: &Request<B>) -> Vec<(TokenLocation, Arc<str>)> {
     let mut found = Vec::new();
     let mut header = |name: &str, prefix: &str| {
         for value in request.headers().get_all(name) {
-            let token = after_prefix(&String::from_utf8_lossy(value.as_bytes()), prefix);
-            found.extend(token.map(|token| (TokenLocation::Header(name.to_owned()), token)));
+            let value = String::from_utf8_lossy(value.as_bytes());
+            found.extend(
+                after_prefix(&value, prefix).map(|token| (TokenLocation::Header(name.to_owned()), token.into())),
+            );
         }
     };
     let default = rule.from_headers.is_empty() && rule.from_params.is_empty() && rule.from_cookies.is_empty();
@@ -69,26 +71,30 @@ fn tokens_for_rule<B>(rule: &TokenRule, request: &Request<B>) -> Vec<(TokenLocat
     // Applications differ in which of several parameters or cookies of one name they read, so all of them are tokens.
     for name in parameters {
         let values = query.split('&').filter_map(|pair| query_parameter(pair, name)).filter(|value| !value.is_empty());
-        found.extend(values.map(|value| (TokenLocation::Parameter(name.into()), value)));
+        found.extend(values.map(|value| (TokenLocation::Parameter(name.into()), value.into())));
     }
     for name in &rule.from_cookies {
         let values = cookies(request.headers(), name).filter(|value| !value.is_empty());
-        found.extend(values.map(|value| (TokenLocation::Cookie, value)));
+        found.extend(values.map(|value| (TokenLocation::Cookie, value.into())));
     }
     found
 }
 
 /// All the text after the prefix: the application must not find more in the value than was verified.
 /// A value without the prefix holds no token.
-fn after_prefix(value: &str, prefix: &str) -> Option<String> {
+fn after_prefix<'a>(value: &'a str, prefix: &str) -> Option<&'a str> {
     // Applications that split at any white space also find a token after `Bearer` and a tab.
     let folded = |text: &str| text.to_ascii_lowercase().replace('\t', " ");
-    let token = match folded(value).find(&folded(prefix))? {
-        0 => value.get(prefix.len()..)?.trim(),
+    let prefix = folded(prefix);
+
+    // Only the start is folded at first, because tokens are long.
+    let token = match value.split_at_checked(prefix.len()) {
+        Some((start, rest)) if folded(start) == prefix => rest.trim(),
         // An application may find a token after other text, or another one in that text. The whole value is no valid token.
-        _ => value,
+        _ if folded(value).contains(&prefix) => value,
+        _ => return None,
     };
-    (!token.is_empty()).then(|| token.to_owned())
+    Some(token).filter(|token| !token.is_empty())
 }
 
 /// The cookies of this name. Other cookies may have any bytes.

@@ -1,12 +1,13 @@
 //! Remembers which key set has verified a token, because a client sends the same token with many requests.
 //!
 //! **Guarantee:** a signature counts as verified only for exactly the same text, and only by the key set that has verified
-//! it. Nothing else is remembered, so the time and the audience are checked for each request.
+//! it. No other verdict is remembered, so the time and the audience are checked for each request.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 
 use jwt::{KeySet, Token, TokenError};
+use mesh::request::Claims;
 use parking_lot::RwLock;
 
 /// The most bytes of all remembered texts. Their claims take a few times as much.
@@ -26,6 +27,8 @@ struct Remembered {
 #[derive(Clone)]
 pub(super) struct ParsedToken {
     pub(super) token: Arc<Token>,
+    /// The token's claims, for the rules that split no further claim into a list.
+    pub(super) usual_claims: Arc<OnceLock<Arc<Claims>>>,
     /// While this pointer exists, no other key set gets its address.
     verified_by: Weak<KeySet>,
 }
@@ -35,7 +38,7 @@ impl Signatures {
         if let Some(known) = self.0.read().by_text.get(text) {
             return Ok(known.clone());
         }
-        Ok(ParsedToken { token: Arc::new(Token::parse(text)?), verified_by: Weak::new() })
+        Ok(ParsedToken { token: Arc::new(Token::parse(text)?), usual_claims: Arc::default(), verified_by: Weak::new() })
     }
 
     /// Accepts the token of this `text` if one of the keys has signed it.
@@ -45,7 +48,7 @@ impl Signatures {
         }
 
         parsed.token.check_signature(keys)?;
-        let verified = ParsedToken { token: Arc::clone(&parsed.token), verified_by: Arc::downgrade(keys) };
+        let verified = ParsedToken { verified_by: Arc::downgrade(keys), ..parsed.clone() };
         // What is displaced is freed after the lock.
         let _displaced = self.0.write().insert(text, verified);
         Ok(())

@@ -87,7 +87,7 @@ fn bearer(token: &str) -> Request<()> {
     Request::get("/").header("authorization", format!("Bearer {token}").into_bytes()).body(()).unwrap()
 }
 
-async fn check(rules: Vec<TokenRule>, request: &mut Request<()>) -> Result<Option<Claims>, TokenError> {
+async fn check(rules: Vec<TokenRule>, request: &mut Request<()>) -> Result<Option<Arc<Claims>>, TokenError> {
     let rules: Vec<_> = rules.into_iter().map(Arc::new).collect();
     authenticate(&nothing(), &rules, request, NOW).await.map(|accepted| accepted.map(|accepted| accepted.claims))
 }
@@ -429,5 +429,19 @@ async fn a_valid_token_does_not_hide_a_forged_one() {
     ] {
         let mut request = request.body(()).unwrap();
         assert_eq!(check(vec![rule.clone()], &mut request).await.is_ok(), is_accepted, "{request:?}");
+    }
+}
+
+#[tokio::test]
+async fn each_rule_splits_the_claims_of_a_remembered_token_in_its_own_way() {
+    let key = Signer::p256();
+    let token = key.token("one", &json!({"iss": "iss", "roles": "a b"}));
+    let usual = rule("iss", inline(&[key.jwk("one")]));
+    let splitting = TokenRule { space_delimited_claims: vec!["roles".into()], ..usual.clone() };
+    let store = nothing();
+
+    for (rule, roles) in [(&splitting, 2), (&usual, 1), (&splitting, 2), (&usual, 1)] {
+        let accepted = authenticate(&store, &[Arc::new(rule.clone())], &mut bearer(&token), NOW).await;
+        assert_eq!(accepted.unwrap().unwrap().claims.texts(&["roles"]).len(), roles);
     }
 }
