@@ -8,9 +8,10 @@ use multicluster_tests::step;
 use super::arguments::Arguments;
 use super::envoy::{self, Hop};
 use super::load::{self, Client};
+use super::open_loop::{self, Schedule};
 use super::ratios::{GBIT, add_ratio};
 use super::report::{Report, Table};
-use super::requests::{Case, Requests};
+use super::requests::{CPU, Case, Requests, cpu_seconds};
 use super::rounds::shuffled;
 use super::setup::{ENVOY_CLIENT, EnvoySetup, FAR, KilledOnDrop, OUR_CLIENT, OUR_WAN_PATH, example, in_pod};
 use super::usage::{self, Profile, Proxy, Usage};
@@ -23,15 +24,30 @@ pub(crate) type Traffic = (&'static str, Client, u16, &'static [Hop]);
 const HTTP1: Traffic = ("HTTP/1.1", Client::Http1, 9080, &[envoy::HTTP1, envoy::HTTP1_OVER_HTTP2]);
 const TCP: Traffic = ("TCP", Client::Http1, 9000, &[envoy::TCP, envoy::TCP_OVER_HTTP2]);
 const TRAFFIC: [Traffic; 3] = [HTTP1, ("gRPC", Client::Grpc, 9082, &[envoy::GRPC]), TCP];
+/// Most of its cost is what the proxies do between the requests.
+const QUIET: Traffic = ("one request a second", HTTP1.1, HTTP1.2, HTTP1.3);
+const SPLICING: &str = "{splice_with: ['*']}";
 /// What a gateway gets with Debian's default of `net.core.rmem_max`.
 pub(crate) const SMALL_SOCKETS: &str = "{socket_buffer_bytes: 212992}";
-/// The downloads, with the tunnel settings of each. The default comes last, and stays for the requests.
-const BULK: [(&str, &str); 4] = [
-    ("bulk with small sockets", SMALL_SOCKETS),
-    ("bulk without lanes", "{sidecar_lanes: false}"),
-    ("bulk with splicing", "{splice_with: [east, west]}"),
-    ("bulk", "{}"),
+const DEFAULT_TUNNEL: &str = "{}";
+/// The defaults come last, and stay for the requests.
+const DOWNLOADS: [Download; 7] = [
+    Download { name: "bulk with small sockets", tunnel: SMALL_SOCKETS, wire: Wire::Veth },
+    Download { name: "bulk without lanes", tunnel: "{sidecar_lanes: false}", wire: Wire::Veth },
+    Download { name: "bulk with splicing over a card", tunnel: SPLICING, wire: Wire::Card },
+    Download { name: "bulk with splicing", tunnel: SPLICING, wire: Wire::Veth },
+    Download { name: "bulk over a card that merges UDP", tunnel: DEFAULT_TUNNEL, wire: Wire::CardMergingUdp },
+    Download { name: "bulk over a card", tunnel: DEFAULT_TUNNEL, wire: Wire::Card },
+    Download { name: "bulk", tunnel: DEFAULT_TUNNEL, wire: Wire::Veth },
 ];
+
+/// The conditions of one download.
+struct Download {
+    name: &'static str,
+    /// The gateways' tunnel settings.
+    tunnel: &'static str,
+    wire: Wire,
+}
 
 /// How packets cross between the clusters.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -43,10 +59,6 @@ enum Wire {
     /// A network card with `rx-udp-gro-forwarding`, so that Linux also merges UDP packets.
     CardMergingUdp,
 }
-
-/// The downloads that run with the default settings over an emulated network card instead of a plain veth pair.
-const CARDS: [(&str, Wire); 2] =
-    [("bulk over a card", Wire::Card), ("bulk over a card that merges UDP", Wire::CardMergingUdp)];
 
 impl Wire {
     async fn apply(self, setup: &EnvoySetup<'_>) {
@@ -87,42 +99,73 @@ pub(crate) fn downloads(setup: &EnvoySetup<'_>, name: &'static str) -> Vec<Case>
 pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Report {
     let mut requests = Requests::new();
     let mut bulk = Table::detail("one download");
+    let mut quiet = Table::detail(QUIET.0);
     for round in 1..=arguments.rounds {
         step(&format!("fast, round {round} of {}", arguments.rounds));
         let profile = arguments.profile && round == 1;
-        for (traffic, tunnel) in BULK {
-            // An earlier release may not know the setting. The defaults always return, for the cases below.
-            if tunnel != "{}" && !downloads(setup, traffic).iter().any(|case| arguments.wants(&case.name)) {
-                continue;
-            }
-
-            setup.set_tunnels(tunnel).await;
-            download(setup, traffic, arguments, profile, &mut bulk).await;
-        }
-
-        // Skip these cases when a release is trained for profile-guided optimisation, because its builder has no
-        // ethtool.
-        for (traffic, wire) in CARDS.into_iter().filter(|_| arguments.needs_peers()) {
-            if downloads(setup, traffic).iter().any(|case| arguments.wants(&case.name)) {
-                wire.apply(setup).await;
-                download(setup, traffic, arguments, profile, &mut bulk).await;
-                Wire::Veth.apply(setup).await;
-            }
-        }
-
+        download_all(setup, arguments, profile, &mut bulk).await;
         if arguments.wants("bulk: raw quinn") {
             raw_quinn(setup, arguments.seconds, &mut bulk).await;
         }
         requests.pace(setup, &shuffled(cases(setup, &[HTTP1, TCP]), round), arguments).await;
         requests.saturate(setup, &shuffled(cases(setup, &TRAFFIC), round), arguments, profile).await;
+        call_quietly(setup, &shuffled(cases(setup, &[QUIET]), round), arguments, profile, &mut quiet).await;
     }
+
     let names = TRAFFIC.map(|(name, ..)| name);
     let (mut ratios, svg) = (requests.ratios(&names), requests.svg(&names, "all proxies"));
-    for traffic in BULK.map(|(name, _)| name).into_iter().rev().chain(CARDS.map(|(name, _)| name)) {
+    add_ratio(&mut ratios, &quiet, QUIET.0, (CPU, "CPU"));
+    for traffic in DOWNLOADS.iter().rev().map(|it| it.name) {
         add_ratio(&mut ratios, &bulk, traffic, (GBIT, "throughput"));
         add_ratio(&mut ratios, &bulk, traffic, (CPU_OF_BULK, "CPU"));
     }
-    Report { tables: [ratios, bulk].into_iter().chain(requests.tables()).collect(), svg: Some(svg) }
+    Report { tables: [ratios, bulk, quiet].into_iter().chain(requests.tables()).collect(), svg: Some(svg) }
+}
+
+/// Measures one request a second through each carrier that `--only` selects.
+async fn call_quietly(setup: &EnvoySetup<'_>, cases: &[Case], arguments: &Arguments, profile: bool, table: &mut Table) {
+    for case in cases.iter().filter(|case| arguments.wants(&case.name)) {
+        let call = |seconds| {
+            let schedule = Schedule { connections: 1, per_second: 1, seconds };
+            open_loop::run(setup.scenario, (case.from, &case.authority), schedule)
+        };
+        // It opens the connections between the proxies.
+        call(1).await;
+
+        let _profile = profile.then(|| Profile::start(&case.proxies, &arguments.output(), &case.name));
+        let (run, used) = usage::during(&case.proxies, call(5 * arguments.seconds)).await;
+        assert!(run.failed == 0.0, "{} requests of {} failed", run.failed, case.name);
+        table.add(&case.name, CPU, cpu_seconds(&used) * 1e6 / run.requests());
+        table.add(&case.name, "switches a request", used.iter().map(|it| it.switches).sum::<f64>() / run.requests());
+    }
+}
+
+/// Measures the downloads that `--only` selects, and leaves the default settings.
+async fn download_all(setup: &EnvoySetup<'_>, arguments: &Arguments, profile: bool, table: &mut Table) {
+    let is_wanted = |it: &&Download| {
+        // The machine that records the profile of a release needs no ethtool.
+        let has_tools = it.wire == Wire::Veth || arguments.needs_peers();
+        has_tools && downloads(setup, it.name).iter().any(|case| arguments.wants(&case.name))
+    };
+
+    let mut current = DEFAULT_TUNNEL;
+    for &Download { name, tunnel, wire } in DOWNLOADS.iter().filter(is_wanted) {
+        if std::mem::replace(&mut current, tunnel) != tunnel {
+            setup.set_tunnels(tunnel).await;
+        }
+
+        if wire != Wire::Veth {
+            wire.apply(setup).await;
+        }
+        download(setup, name, arguments, profile, table).await;
+        if wire != Wire::Veth {
+            Wire::Veth.apply(setup).await;
+        }
+    }
+
+    if current != DEFAULT_TUNNEL {
+        setup.set_tunnels(DEFAULT_TUNNEL).await;
+    }
 }
 
 /// Measures one download through each carrier that `--only` selects, and adds the results to `table`.
