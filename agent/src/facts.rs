@@ -8,6 +8,7 @@ mod former;
 mod history;
 mod import;
 mod importer;
+mod last_read;
 mod mirror;
 pub(crate) mod pods;
 pub(crate) mod stored;
@@ -29,8 +30,8 @@ use draining::DrainProgress;
 use history::History;
 pub(crate) use import::import;
 pub(crate) use importer::Importer;
+use last_read::LastRead;
 pub(crate) use mirror::HubMirror;
-use mirror::LastRead;
 pub(crate) use stored::load;
 #[cfg(test)]
 pub(crate) use stored::save;

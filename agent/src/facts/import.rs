@@ -10,7 +10,8 @@ use mesh::model::ClusterName;
 use prost::Message;
 
 use super::draining::{DrainProgress, draining};
-use super::mirror::{HubMirror, LastRead};
+use super::last_read::LastRead;
+use super::mirror::HubMirror;
 use super::{HubFacts, RefusedFact, RemoteFacts, addresses, pods, unread};
 use crate::imports::{
     AcceptancePolicy, AcceptedFacts, FactKind, FactRefusal, Reason, accept, scope, withdraw, withdrawn,

@@ -7,8 +7,6 @@ use imbl::OrdMap;
 use mesh::model::{ClusterName, changed_shared_keys};
 use prost::Message as _;
 
-use super::addresses::TakenAddresses;
-
 /// The kind, cluster and name of a resource.
 pub(crate) type Index = (i32, String, String);
 
@@ -96,19 +94,4 @@ impl HubMirror {
 
 pub(super) fn index(key: &Key) -> Index {
     (key.kind, key.cluster.clone(), key.name.clone())
-}
-
-/// What an import leaves for the next. It is empty for facts that come from elsewhere, such as the disk.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct LastRead {
-    /// The mirror from which the facts were imported.
-    pub(super) mirror: Option<HubMirror>,
-    pub(super) taken: TakenAddresses,
-}
-
-/// It only saves work, so it makes no facts differ.
-impl PartialEq for LastRead {
-    fn eq(&self, _: &Self) -> bool {
-        true
-    }
 }

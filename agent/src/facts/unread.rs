@@ -91,7 +91,7 @@ mod tests {
 
     use super::*;
     use crate::facts::import;
-    use crate::facts::mirror::LastRead;
+    use crate::facts::last_read::LastRead;
     use crate::facts::tests::resource;
     use crate::imports::tests::{Signer, policy};
 

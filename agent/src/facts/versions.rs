@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use discovery::write_delay;
 
 use super::RemoteFacts;
-use super::mirror::LastRead;
+use super::last_read::LastRead;
 use super::unstored::{rebase, with_new_counts, without_additions};
 use crate::imports::AcceptedFacts;
 
