@@ -98,7 +98,7 @@ impl Hub for HubService {
             None => NodeRequest::RenewLease { cluster: cluster.clone() },
         };
         let answer = self.node.consensus().execute(renewal).await?;
-        Ok(Response::new(pb::RenewLeaseResponse {
+        Ok(wire::offering_stream(pb::RenewLeaseResponse {
             ttl_ms: u64::try_from(self.node.consensus().settings.lease_ttl.as_millis()).unwrap_or(u64::MAX),
             hub_addresses: self.node.api_addresses(),
             history_id: self.node.replica().read(State::history_id).map(|id| id.0.to_vec()).unwrap_or_default(),

@@ -40,6 +40,7 @@ mod signed_facts;
 #[cfg(test)]
 mod simulation;
 mod storage;
+mod streams;
 mod succession;
 #[cfg(test)]
 mod test_state;

@@ -11,6 +11,8 @@ use anyhow::Context as _;
 use api::hub::hub_backup_server::HubBackupServer;
 use api::hub::hub_decisions_server::HubDecisionsServer;
 use api::hub::hub_peer_server::HubPeerServer;
+use api::hub::hub_renewals_server::HubRenewalsServer;
+use api::hub::hub_reports_server::HubReportsServer;
 use api::hub::hub_server::HubServer;
 use api::hub::join_decisions_server::JoinDecisionsServer;
 use api::hub::join_server::JoinServer;
@@ -39,6 +41,7 @@ use crate::node::{Inner, Node};
 use crate::peer::{self, PeerChannels};
 use crate::peer_service::PeerService;
 use crate::restore;
+use crate::streams::{RenewalService, ReportService};
 use crate::succession::{self, Superseded};
 use crate::trust::{CertificateService, CredentialService, NodeTrust};
 
@@ -157,7 +160,10 @@ async fn serve_listeners(
     let api = listeners::accept_api(node, listeners.api, &draining)?;
     let join = listeners::accept_join(node, listeners.join, &draining)?;
     let feed = crate::watch::Feed::start(node.replica().clone(), draining.clone());
-    let hub = HubService { node: node.clone(), feed, trust: Arc::clone(trust), draining: draining.clone() };
+    let hub = Arc::new(HubService { node: node.clone(), feed, trust: Arc::clone(trust), draining: draining.clone() });
+    let certificates = CertificateService::new(node.clone(), Arc::clone(trust));
+    let renewals = RenewalService(Arc::clone(&hub));
+    let reports = ReportService { certificates: Arc::clone(&certificates), draining: draining.clone() };
     let decisions = DecisionService::start(node.clone(), Arc::clone(trust), draining.clone());
     let entries = Arc::new(JoinEntries::new(&config.joins));
     // Dropping the set ends the task.
@@ -171,7 +177,7 @@ async fn serve_listeners(
 
     let api = server()
         .add_service(InterceptedService::new(
-            HubServer::new(hub)
+            HubServer::from_arc(hub)
                 .max_decoding_message_size(CLIENT_MESSAGE_MAX)
                 .max_encoding_message_size(CLIENT_RESPONSE_MAX),
             require_role(node, trust, |role| matches!(role, Role::Operator | Role::Agent(_))),
@@ -179,6 +185,14 @@ async fn serve_listeners(
         .add_service(InterceptedService::new(
             HubDecisionsServer::new(decisions.clone()),
             require_role(node, trust, |role| matches!(role, Role::Operator | Role::Agent(_))),
+        ))
+        .add_service(InterceptedService::new(
+            HubRenewalsServer::new(renewals).max_decoding_message_size(CLIENT_MESSAGE_MAX),
+            require_role(node, trust, |role| matches!(role, Role::Agent(_))),
+        ))
+        .add_service(InterceptedService::new(
+            HubReportsServer::new(reports).max_decoding_message_size(CertificateService::REQUEST_MAX),
+            require_role(node, trust, |role| matches!(role, Role::Agent(_))),
         ))
         .add_service(InterceptedService::new(
             HubBackupServer::new(BackupService { node: node.clone() }),
@@ -190,10 +204,7 @@ async fn serve_listeners(
                 .max_encoding_message_size(peer::MESSAGE_MAX),
             require_role(node, trust, |role| *role == Role::Hub),
         ))
-        .add_service(InterceptedService::new(
-            CertificateService::server(node.clone(), Arc::clone(trust)),
-            require_role(node, trust, |_| true),
-        ))
+        .add_service(InterceptedService::new(certificates.server(), require_role(node, trust, |_| true)))
         .add_service(InterceptedService::new(
             CredentialService::server(join_service.clone()),
             require_role(node, trust, |role| *role == Role::Operator),

@@ -182,6 +182,13 @@ pub(crate) fn to_quota(state: &hub_state::State, cluster: &ClusterName) -> pb::C
     }
 }
 
+/// The answer to a single call that also exists as a stream.
+pub(crate) fn offering_stream<T>(answer: T) -> tonic::Response<T> {
+    let mut response = tonic::Response::new(answer);
+    response.metadata_mut().insert(hub_client::STREAMS_HEADER, tonic::metadata::MetadataValue::from_static("1"));
+    response
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

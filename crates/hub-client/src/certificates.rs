@@ -5,6 +5,7 @@ use api::hub::hub_certificates_client::HubCertificatesClient as Rpc;
 
 use crate::client::HubClient;
 use crate::error::HubError;
+use crate::nodes::Node;
 
 /// The largest answer with summaries.
 const SUMMARIES_MAX: usize = 64 * 1024 * 1024;
@@ -12,8 +13,10 @@ const SUMMARIES_MAX: usize = 64 * 1024 * 1024;
 impl HubClient {
     /// Reports the calling cluster's summary and stored roots, and returns the roots of a node; agents only.
     pub async fn sync_roots(&self, request: pb::SyncRootsRequest) -> Result<pb::SyncRootsResponse, HubError> {
-        let send = |channel, request| async move { Rpc::new(channel).sync_roots(self.of_instance(request)).await };
-        self.call_service(request, send).await
+        let send = |node: Node, request| async move {
+            node.streams.reports.call(node.channel.clone(), self.of_instance(request)).await
+        };
+        self.call_with_failover(request, send).await.map(|(_, answer)| answer)
     }
 
     /// What the members have said about themselves lately. A node of 0.6.0 answers `Unimplemented`.

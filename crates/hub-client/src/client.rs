@@ -144,12 +144,12 @@ impl HubClient {
     /// The same, if the instance of the claim has the cluster's name or can get it.
     pub async fn claim_lease(&self, claim: Option<InstanceClaim>) -> Result<RenewLeaseResponse, HubError> {
         let request = RenewLeaseRequest { min_version: api::PROTOCOL_MIN, max_version: api::PROTOCOL_MAX, claim };
-        self.call(request, |mut rpc, request| async move {
-            let response = rpc.renew_lease(request).await?;
+        let send = |node: Node, request| async move {
+            let response = node.streams.renewals.call(node.channel.clone(), Request::new(request)).await?;
             let RenewLeaseResponse { history_id, revision, hub_addresses, .. } = response.get_ref();
             self.follow(history_id, *revision, hub_addresses).map(|()| response)
-        })
-        .await
+        };
+        self.call_with_failover(request, send).await.map(|(_, answer)| answer)
     }
 
     /// Lowers a cluster's share as a destination to zero; for operators, and for the cluster itself.
@@ -317,6 +317,7 @@ impl HubClient {
         Q: Clone,
         F: Future<Output = Result<Response<A>, Status>>,
     {
+        let send = |node: Node, request| send(node.channel, request);
         self.call_with_failover(request, send).await.map(|(_, answer)| answer)
     }
 
@@ -324,7 +325,7 @@ impl HubClient {
     pub(crate) async fn call_with_failover<Q, A, F>(
         &self,
         request: Q,
-        send: impl Fn(Channel, Q) -> F,
+        send: impl Fn(Node, Q) -> F,
     ) -> Result<(Node, A), HubError>
     where
         Q: Clone,
@@ -340,7 +341,7 @@ impl HubClient {
             for node in round {
                 let left = end.saturating_duration_since(Instant::now()).min(ATTEMPT_TIMEOUT);
                 let started = Instant::now();
-                match with_timeout(left, send(node.channel.clone(), request.clone())).await {
+                match with_timeout(left, send(node.clone(), request.clone())).await {
                     Ok(response) => {
                         self.prefer(&node.address);
                         return Ok((node, response.into_inner()));

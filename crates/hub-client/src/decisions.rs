@@ -31,7 +31,7 @@ pub struct DecisionStream {
 impl HubClient {
     /// Follows the decisions of the calling member, which keeps those with these ids; agents only.
     pub async fn follow_decisions(&self, kept: Vec<Vec<u8>>) -> Result<DecisionStream, HubError> {
-        let follow = |channel, request| async move { Rpc::new(channel).follow_decisions(request).await };
+        let follow = |node: Node, request| async move { Rpc::new(node.channel).follow_decisions(request).await };
         let (node, stream) = self.call_with_failover(FollowDecisionsRequest { kept }, follow).await?;
         Ok(DecisionStream { client: self.clone(), node, stream })
     }

@@ -1,9 +1,12 @@
 //! The nodes that a client knows, and which of them to try next.
 
+use std::sync::Arc;
+
 use tokio_util::sync::CancellationToken;
 use tonic::transport::Channel;
 
 use crate::connection::ConnectedSince;
+use crate::repeated::Streams;
 
 /// A node's address and its channel.
 #[derive(Clone)]
@@ -11,13 +14,14 @@ pub(crate) struct Node {
     pub(crate) address: String,
     pub(crate) channel: Channel,
     pub(crate) connected_since: ConnectedSince,
+    pub(crate) streams: Arc<Streams>,
     /// Cancelled when another channel has replaced this one.
     pub(crate) replaced: CancellationToken,
 }
 
 impl Node {
     pub(crate) fn new(address: String, (channel, connected_since): (Channel, ConnectedSince)) -> Self {
-        Self { address, channel, connected_since, replaced: CancellationToken::new() }
+        Self { address, channel, connected_since, streams: Arc::default(), replaced: CancellationToken::new() }
     }
 }
 

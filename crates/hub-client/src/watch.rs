@@ -37,7 +37,7 @@ impl HubClient {
     pub async fn resume(&self, position: WatchPosition) -> Result<Watch, HubError> {
         let WatchPosition { revision, history_id } = position.clone();
         let request = WatchRequest { revision, history_id, paged: true, ..WatchRequest::default() };
-        let watching = |channel, request| async move { rpc(channel).watch(request).await };
+        let watching = |node: Node, request| async move { rpc(node.channel).watch(request).await };
         let (node, stream) = self.call_with_failover(request, watching).await?;
         Ok(Watch { client: self.clone(), node, stream, pages: WatchPages::default(), position })
     }

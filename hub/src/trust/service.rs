@@ -17,9 +17,7 @@ use super::reports;
 use super::roots::{Roots, RootsRefusal};
 use super::summaries::Receipt;
 use crate::node::Node;
-
-/// Room for two roots, a key, and the hashes of 3,000 rotations.
-const REQUEST_MAX: usize = 256 * 1024;
+use crate::wire;
 
 type Answer<T> = Result<Response<T>, Status>;
 
@@ -30,8 +28,15 @@ pub(crate) struct CertificateService {
 }
 
 impl CertificateService {
-    pub(crate) fn server(node: Node, trust: Arc<NodeTrust>) -> HubCertificatesServer<Self> {
-        HubCertificatesServer::new(Self { node, trust }).max_decoding_message_size(REQUEST_MAX)
+    /// Room for two roots, a key, and the hashes of 3,000 rotations.
+    pub(crate) const REQUEST_MAX: usize = 256 * 1024;
+
+    pub(crate) fn new(node: Node, trust: Arc<NodeTrust>) -> Arc<Self> {
+        Arc::new(Self { node, trust })
+    }
+
+    pub(crate) fn server(self: Arc<Self>) -> HubCertificatesServer<Self> {
+        HubCertificatesServer::from_arc(self).max_decoding_message_size(Self::REQUEST_MAX)
     }
 
     fn own_certificate(&self) -> pb::NodeCertificate {
@@ -97,7 +102,7 @@ impl HubCertificates for CertificateService {
         }
 
         let wants_summary = matches!(receipt, Some(Receipt::Unknown | Receipt::TooFrequent));
-        Ok(Response::new(pb::SyncRootsResponse { roots: Some(roots), wants_summary }))
+        Ok(wire::offering_stream(pb::SyncRootsResponse { roots: Some(roots), wants_summary }))
     }
 
     async fn list_summaries(&self, request: Request<pb::ListSummariesRequest>) -> Answer<pb::ListSummariesResponse> {

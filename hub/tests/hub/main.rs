@@ -17,6 +17,7 @@ mod process;
 mod recovery;
 mod roles;
 mod serving;
+mod streams;
 mod summaries;
 mod support;
 mod watch_limits;

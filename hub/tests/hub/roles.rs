@@ -17,7 +17,7 @@ const READERS: &str = "shared root admin read-only";
 const RESOURCE_READERS: &str = "shared root admin read-only agent";
 const RESOURCE_WRITERS: &str = "shared root admin agent";
 
-const ALLOWED: [(&str, &str); 46] = [
+const ALLOWED: [(&str, &str); 48] = [
     ("Hub/Transact", RESOURCE_WRITERS),
     ("Hub/Read", RESOURCE_READERS),
     ("Hub/ReadPages", RESOURCE_READERS),
@@ -60,6 +60,8 @@ const ALLOWED: [(&str, &str); 46] = [
     ("HubMesh/PlanMesh", READERS),
     ("HubMesh/ApplyMesh", ADMINS),
     ("HubMesh/GetUnusedJoins", READERS),
+    ("HubRenewals/RenewLease", "agent"),
+    ("HubReports/SyncRoots", "agent"),
     ("HubPeer/Append", "node"),
     ("HubPeer/Vote", "node"),
     ("HubPeer/InstallSnapshot", "node"),
