@@ -25,6 +25,7 @@ mod quorum;
 mod reachable;
 mod read_index;
 mod requests;
+mod solitude;
 mod start;
 
 pub(crate) use admission::had_leader;

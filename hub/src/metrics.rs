@@ -1,10 +1,12 @@
 //! The hub's metrics.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::gauge::Gauge;
 use telemetry::Registry;
+use tokio::sync::Notify;
 
 /// Counters and gauges of one node; clones share them.
 #[derive(Debug, Clone, Default)]
@@ -45,6 +47,8 @@ pub(crate) struct Metrics {
     pub(crate) disk_full: Gauge,
     /// When any node last served a backup, in Unix seconds.
     pub(crate) last_backup: Gauge<u64, AtomicU64>,
+    /// Notified when `last_backup` has grown.
+    pub(crate) new_backup: Arc<Notify>,
 }
 
 impl Metrics {
@@ -77,6 +81,7 @@ impl Metrics {
             watches: registry.make("isthmus_hub_watches", "Agents that watch this node for changes"),
             disk_free: registry.make("isthmus_hub_disk_free_bytes", "Free bytes on the disk of the data directory"),
             disk_full: registry.make("isthmus_hub_disk_full", "1 while the disk is too full to write"),
+            new_backup: Arc::default(),
             last_backup: registry.make(
                 "isthmus_hub_last_backup_timestamp_seconds",
                 "Time at which any node last served a backup without `--stale`, in Unix seconds; 0 if none is on record",
@@ -86,6 +91,8 @@ impl Metrics {
 
     /// Notes that a node has served a backup at this time, in Unix seconds.
     pub(crate) fn observe_backup(&self, seconds: u64) {
-        self.last_backup.inner().fetch_max(seconds, Ordering::Relaxed);
+        if self.last_backup.inner().fetch_max(seconds, Ordering::Relaxed) < seconds {
+            self.new_backup.notify_one();
+        }
     }
 }

@@ -1,15 +1,30 @@
-//! tokio as openraft's runtime, but for its timeouts.
+//! tokio as openraft's runtime, but for its timeouts and its tick.
 //!
 //! openraft 0.9 gives up on an append after one heartbeat interval, and on a vote after the shortest election timeout.
 //! A follower that is further away, has a slow disk or gets a large entry would never acknowledge anything. So its
 //! timeouts are extended here, and `peer::network` sets the deadlines.
+//!
+//! Its tick cannot be stopped either: a disabled one still wakes. So the sleep between two ticks is extended here.
 
+use std::pin::Pin;
 use std::time::Duration;
 
 use openraft::{AsyncRuntime, OptionalSend, TokioRuntime as Tokio};
+use tokio::sync::watch;
 
 /// No deadline of `peer::network` is longer.
 const TIMEOUT_MIN: Duration = Duration::from_secs(120);
+
+tokio::task_local! {
+    /// Whether the tick rests. The functions of a runtime have no argument that could tell the nodes of a test apart.
+    static IS_RESTING: watch::Receiver<bool>;
+}
+
+/// Runs `Raft::new` so that the tick which it starts stands still while the flag is set. The tick sends heartbeats, and
+/// makes a removed leader step down.
+pub(crate) async fn resting_while<T>(is_resting: watch::Receiver<bool>, start: impl Future<Output = T>) -> T {
+    IS_RESTING.scope(is_resting, start).await
+}
 
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Runtime;
@@ -17,7 +32,7 @@ pub(crate) struct Runtime;
 impl AsyncRuntime for Runtime {
     type JoinError = <Tokio as AsyncRuntime>::JoinError;
     type JoinHandle<T: OptionalSend + 'static> = <Tokio as AsyncRuntime>::JoinHandle<T>;
-    type Sleep = <Tokio as AsyncRuntime>::Sleep;
+    type Sleep = Pin<Box<dyn Future<Output = ()> + Send + Sync>>;
     type Instant = <Tokio as AsyncRuntime>::Instant;
     type TimeoutError = <Tokio as AsyncRuntime>::TimeoutError;
     type Timeout<R, T: Future<Output = R> + OptionalSend> = <Tokio as AsyncRuntime>::Timeout<R, T>;
@@ -39,15 +54,24 @@ impl AsyncRuntime for Runtime {
         T: Future + OptionalSend + 'static,
         T::Output: OptionalSend + 'static,
     {
-        Tokio::spawn(future)
+        match IS_RESTING.try_with(Clone::clone) {
+            Ok(is_resting) => Tokio::spawn(IS_RESTING.scope(is_resting, future)),
+            Err(_) => Tokio::spawn(future),
+        }
     }
 
     fn sleep(duration: Duration) -> Self::Sleep {
-        Tokio::sleep(duration)
+        Box::pin(Tokio::sleep(duration))
     }
 
     fn sleep_until(deadline: Self::Instant) -> Self::Sleep {
-        Tokio::sleep_until(deadline)
+        let is_resting = IS_RESTING.try_with(Clone::clone);
+        Box::pin(async move {
+            Tokio::sleep_until(deadline).await;
+            if let Ok(mut is_resting) = is_resting {
+                let _ = is_resting.wait_for(|is_resting| !is_resting).await;
+            }
+        })
     }
 
     fn is_panic(join_error: &Self::JoinError) -> bool {

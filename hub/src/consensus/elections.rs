@@ -44,6 +44,7 @@ impl Consensus {
                 let _ = self.raft.with_raft_state(|_| ()).await;
             }
             tokio::time::sleep(self.timing().heartbeat_interval).await;
+            self.rest_while_alone().await;
         }
     }
 

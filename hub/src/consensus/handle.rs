@@ -55,6 +55,8 @@ pub(crate) struct Consensus {
     pub(super) closer: Closer,
     pub(super) timers: Mutex<Timers>,
     pub(super) has_quorum: watch::Sender<bool>,
+    /// Whether this node leads, and the hub has no other.
+    pub(super) is_alone: watch::Sender<bool>,
     /// Held while the members change.
     pub(super) changing_members: tokio::sync::Mutex<()>,
 }
@@ -151,7 +153,8 @@ impl Consensus {
         let participation = self.peers.participation().clone();
         let last_log_id = self.raft.data_metrics().borrow().last_log;
         let applied_index = self.replica.position().borrow().index;
-        let in_quorum_at = self.timers().in_quorum_at;
+        let silence = self.timers().in_quorum_at.elapsed();
+        let hears_leader = silence < self.timing().leader_lease() || *self.is_alone.borrow();
         let unanswered_probes = self.peers.contacts().unanswered_probes();
         NodeStatus {
             version: env!("CARGO_PKG_VERSION").to_owned(),
@@ -160,7 +163,7 @@ impl Consensus {
             admitted: participation.admitted,
             witnessed: participation.witnessed,
             leads: self.confirmed_leadership().is_some(),
-            hears_leader: in_quorum_at.elapsed() < self.timing().leader_lease(),
+            hears_leader,
             disk_full: self.environment.disk_full().is_some(),
             last_log_id,
             applied_index,

@@ -25,6 +25,6 @@ pub(super) async fn while_leading<T>(raft: &Raft, work: impl Future<Output = T>)
     }
 }
 
-fn leadership_in(metrics: &RaftServerMetrics<NodeId, HubNode>) -> Option<Vote> {
+pub(super) fn leadership_in(metrics: &RaftServerMetrics<NodeId, HubNode>) -> Option<Vote> {
     (metrics.state == ServerState::Leader && metrics.vote.committed).then_some(metrics.vote)
 }

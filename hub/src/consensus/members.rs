@@ -64,6 +64,7 @@ impl Consensus {
     /// Finishes changes of the voters that were interrupted: until then the hub needs the old and the new majority.
     pub(super) async fn finish_member_changes(self: Arc<Self>) {
         loop {
+            self.rest_while_alone().await;
             tokio::time::sleep(self.timing().election_timeout).await;
             if self.is_between_voters() {
                 let _changing = self.changing_members.lock().await;

@@ -14,6 +14,8 @@ use crate::timing::Timing;
 
 /// A leader with a full disk yields once in this interval.
 const YIELD_INTERVAL: Duration = Duration::from_secs(30);
+/// How often a node that leads alone looks at its disk, for its metrics. Each write looks by itself.
+const DISK_INTERVAL: Duration = Duration::from_secs(5);
 
 impl Consensus {
     /// Keeps track of whether this node has a quorum, and whether as leader it is to be silent.
@@ -29,7 +31,15 @@ impl Consensus {
             }
             let silence = self.timers().in_quorum_at.elapsed();
             self.report_quorum(silence < timing.quorum_timeout() || self.confirmed_leadership().is_some());
-            tokio::time::sleep(timing.heartbeat_interval).await;
+            self.report_voters(disk_full);
+
+            if *self.is_alone.borrow() {
+                let _ = tokio::time::timeout(DISK_INTERVAL, self.rest_while_alone()).await;
+                // It has been its own quorum until now.
+                self.timers().in_quorum_at = Instant::now();
+            } else {
+                tokio::time::sleep(timing.heartbeat_interval).await;
+            }
         }
     }
 
@@ -86,13 +96,13 @@ impl Consensus {
             self.peers.set_timing(Timing::new(self.settings.timing, rtt));
             self.metrics.voter_rtt.set(rtt.as_secs_f64());
             self.metrics.election_timeout.set(self.timing().election_timeout.as_secs_f64());
-            self.report_voters();
+            self.rest_while_alone().await;
         }
     }
 
-    fn report_voters(&self) {
+    fn report_voters(&self, is_own_disk_full: bool) {
         let is_disk_full = |id| match id == self.id() {
-            true => self.environment.disk_full().is_some(),
+            true => is_own_disk_full,
             false => self.peers.contacts().is_disk_full(id),
         };
 

@@ -19,6 +19,7 @@ use super::read_index::ReadIndex;
 use crate::environment::Environment;
 use crate::metrics::Metrics;
 use crate::peer::{Peers, Transport};
+use crate::raft_runtime;
 use crate::raft_types::Raft;
 use crate::storage::OpenedStorage;
 use crate::timing::{Timing, millis};
@@ -39,7 +40,9 @@ impl Consensus {
         let location = settings.location().map(str::to_owned);
         let peers = Peers::new(Box::new(transport), location, replica.clone(), log.clone(), recorded, timing);
         let raft = Raft::new(settings.id, raft_config(&settings, timing)?, Arc::clone(&peers), log, state_machine);
-        let raft = Box::pin(raft).await.context("cannot start Raft from the stored data")?;
+        let is_alone = watch::Sender::new(false);
+        let raft = raft_runtime::resting_while(is_alone.subscribe(), Box::pin(raft));
+        let raft = raft.await.context("cannot start Raft from the stored data")?;
         // Raft's metrics tell what is stored once it has answered.
         let members = raft.with_raft_state(|state| Arc::clone(state.membership_state.effective())).await?;
         let last_log_id = raft.data_metrics().borrow().last_log;
@@ -74,6 +77,7 @@ impl Consensus {
             closer,
             timers: Mutex::new(Timers { in_quorum_at: Instant::now(), yielded_at: None }),
             has_quorum: watch::Sender::new(true),
+            is_alone,
             read_index: ReadIndex::default(),
             changing_members: tokio::sync::Mutex::default(),
         }))
@@ -83,6 +87,7 @@ impl Consensus {
     /// must end then.
     pub(crate) async fn run(self: &Arc<Self>) -> anyhow::Error {
         let mut tasks = JoinSet::new();
+        tasks.spawn(Arc::clone(self).follow_solitude());
         tasks.spawn(Arc::clone(self).watch_quorum());
         tasks.spawn(Arc::clone(self).probe_members());
         tasks.spawn(Arc::clone(self).stand_for_elections());

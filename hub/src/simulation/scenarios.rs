@@ -332,6 +332,29 @@ fn no_change_of_members_costs_the_quorum() {
 }
 
 #[test]
+fn a_single_node_rests_until_it_gets_company() {
+    scenario(Setup { voters: 1, ..THREE }, async |world, east| {
+        let node = world.node(1).unwrap();
+        sleep(2 * LEASE_TTL).await;
+        let mut reports = node.raft.metrics();
+        reports.mark_unchanged();
+        assert!(timeout(seconds(60), reports.changed()).await.is_err(), "Raft reports after each tick");
+        east.renew_at(1).await.unwrap();
+
+        let mut operator = Operator::new(world);
+        operator.add_voter().await;
+        operator.add_voter().await;
+        let first_term = term(world, 1);
+        sleep(seconds(30)).await;
+        assert_eq!(term(world, 1), first_term, "its heartbeats prevent an election");
+
+        world.partition(&[1]);
+        world.in_time("it to miss its quorum", node.quorum_lost()).await;
+        world.until("another leader", || world.leader().is_some_and(|id| id != 1)).await;
+    });
+}
+
+#[test]
 fn the_leader_of_two_is_removed_while_clients_write() {
     scenario(Setup { voters: 2, ..THREE }, async |world, east| {
         let operator = Operator::new(world);

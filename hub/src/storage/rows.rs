@@ -95,7 +95,7 @@ impl RowStore {
         batch.put(CHECKPOINT_KEY, format::encode(entry.level, &checkpoint));
         self.store.commit(batch, Durability::Eventual)?;
         self.fingerprint = fingerprint;
-        Ok(())
+        self.store.flush()
     }
 
     /// Replaces everything. A crash in between leaves no checkpoint or a wrong checksum, and so a rebuild.
@@ -120,7 +120,7 @@ impl RowStore {
         );
         self.store.commit(batch, Durability::Eventual)?;
         self.fingerprint = fingerprint;
-        Ok(())
+        self.store.flush()
     }
 
     fn commit_if_full(&mut self, batch: &mut WriteBatch) -> Result<(), StoreError> {

@@ -7,23 +7,33 @@ use std::path::Path;
 
 use super::store::{Durability, Pair, Store, StoreError, WriteBatch};
 
+const SEGMENTS_FILE: &str = "db";
 /// A leaf of 32 values of 16 KiB stays below a quarter of a segment; larger ones would become unsynced blob files.
 const SEGMENT_BYTES: usize = 2 * 1024 * 1024;
 /// The rows are read once, on start; the working copy is in memory.
 const CACHE_BYTES: u64 = 8 * 1024 * 1024;
+/// sled's own thread compacts segments at this interval, and calls fsync even if nothing was written.
+const COMPACTION_INTERVAL_MS: u64 = 30_000;
 
 /// A sled directory.
 pub(super) struct SledStore {
     database: sled::Db,
+    /// The file of its segments, for fsync.
+    segments: File,
 }
 
 impl SledStore {
     pub(super) fn open(path: &Path) -> Result<Self, StoreError> {
         wait_for_release(path).map_err(|error| failed("open", error.into()))?;
         let config = sled::Config::new().path(path).segment_size(SEGMENT_BYTES).cache_capacity(CACHE_BYTES);
+        let config = config.flush_every_ms(Some(COMPACTION_INTERVAL_MS));
+
         // Some damaged files make sled panic instead of returning an error.
         match catch_unwind(AssertUnwindSafe(|| config.open())) {
-            Ok(Ok(database)) => Ok(Self { database }),
+            Ok(Ok(database)) => {
+                let segments = File::open(path.join(SEGMENTS_FILE)).map_err(|error| failed("open", error.into()))?;
+                Ok(Self { database, segments })
+            }
             Ok(Err(error)) => Err(failed("open", error)),
             Err(_) => Err(StoreError::Panicked { engine: "sled", act: "open" }),
         }
@@ -47,6 +57,13 @@ impl Store for SledStore {
                 }
             }
             self.database.apply_batch(writes).map_err(|error| failed("write", error))
+        })
+    }
+
+    fn flush(&mut self) -> Result<(), StoreError> {
+        catch_panic("flush", || {
+            self.database.flush().map_err(|error| failed("flush", error))?;
+            self.segments.sync_all().map_err(|error| failed("flush", error.into()))
         })
     }
 
@@ -83,7 +100,7 @@ impl Store for SledStore {
 /// A dropped sled releases its lock a little later, from threads of its own. No other process can have it: the lock of
 /// the log, which is taken first, excludes them.
 fn wait_for_release(path: &Path) -> std::io::Result<()> {
-    match File::open(path.join("db")) {
+    match File::open(path.join(SEGMENTS_FILE)) {
         Ok(file) => file.lock(),
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(()),
         Err(error) => Err(error),

@@ -83,6 +83,11 @@ pub(crate) trait Store: Send + 'static {
     /// Applies the batch atomically.
     fn commit(&mut self, batch: WriteBatch, durability: Durability) -> Result<(), StoreError>;
 
+    /// Hands earlier batches to the disk, if the engine would keep them in memory. It promises no durability.
+    fn flush(&mut self) -> Result<(), StoreError> {
+        Ok(())
+    }
+
     /// The value of a key.
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StoreError>;
 

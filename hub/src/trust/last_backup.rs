@@ -7,6 +7,7 @@ use identity::files;
 
 use crate::metrics::Metrics;
 
+/// How often it looks whether a full disk has space again.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The file with the time of the last backup, in Unix seconds.
@@ -26,11 +27,14 @@ impl LastBackupFile {
 
         loop {
             let latest = metrics.last_backup.get();
-            if latest > handled && metrics.disk_full.get() == 0 {
+            if latest <= handled {
+                metrics.new_backup.notified().await;
+            } else if metrics.disk_full.get() == 0 {
                 self.store(latest).await;
                 handled = latest;
+            } else {
+                tokio::time::sleep(CHECK_INTERVAL).await;
             }
-            tokio::time::sleep(CHECK_INTERVAL).await;
         }
     }
 

@@ -196,7 +196,7 @@ impl NodeTrust {
                 (logged, logged_at) = (warnings, Instant::now());
             }
             self.reports().expire(Instant::now());
-            tokio::time::sleep(CHECK_INTERVAL).await;
+            telemetry::next_tick(CHECK_INTERVAL).await;
         }
     }
 

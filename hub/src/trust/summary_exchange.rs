@@ -6,7 +6,7 @@ use std::time::Duration;
 use api::hub as pb;
 use mesh::model::ClusterName;
 use parking_lot::Mutex;
-use telemetry::Registry;
+use telemetry::{Registry, next_tick};
 use tokio::time::Instant;
 
 use super::member_metrics::MemberMetrics;
@@ -36,13 +36,13 @@ impl SummaryExchange {
         let copy = async {
             loop {
                 self.copy_from_peers(node, peers).await;
-                tokio::time::sleep(COPY_INTERVAL).await;
+                next_tick(COPY_INTERVAL).await;
             }
         };
         let count = async {
             loop {
                 self.metrics.update(node.replica(), &self.list(node));
-                tokio::time::sleep(METRICS_INTERVAL).await;
+                next_tick(METRICS_INTERVAL).await;
             }
         };
         tokio::join!(copy, count);
