@@ -20,6 +20,7 @@ use tokio::time::sleep;
 use crate::directory::Directory;
 use crate::plan::{self, AGENT_HOST, CA_PORT, DISCOVERY_PORT, Process};
 use crate::settings::Settings;
+use crate::system::SUPERVISOR_VARIABLE;
 
 /// How often the supervisor looks while a process waits for its start or its end, or the settings are not applied.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -201,6 +202,7 @@ impl Supervisor<'_> {
         let mut command = (self.command_for)(process.program);
         command.arg("--config").arg(config).stdin(Stdio::null()).envs(&self.settings.environment);
         command.env("ISTHMUS_LOG", std::env::var_os("ISTHMUS_LOG").unwrap_or_else(|| "warn".into()));
+        command.env(SUPERVISOR_VARIABLE, std::process::id().to_string());
         // In its own group, so that Ctrl-C is not its first signal and ours its second.
         command.process_group(0).spawn().with_context(|| format!("cannot start {}", process.program))
     }

@@ -6,12 +6,14 @@ use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 use hint::Hint;
-use rustix::process::{Signal, geteuid, set_parent_process_death_signal};
+use rustix::process::{Signal, geteuid, getppid, set_parent_process_death_signal};
 
 use crate::directory::Directory;
 
+/// Tells a child the process ID of its supervisor.
+pub(crate) const SUPERVISOR_VARIABLE: &str = "ISTHMUS_SUPERVISOR_PID";
 /// The unit of the package `isthmus`.
 const UNIT: &str = "isthmus-machine";
 /// The package creates it for the unit's user.
@@ -78,5 +80,11 @@ pub fn set_unit_enabled(directory: &Directory, is_enabled: bool) -> Result<()> {
 /// otherwise leave processes that hold its ports.
 pub fn exec_child(program: &Path, arguments: &[OsString]) -> Result<std::convert::Infallible> {
     set_parent_process_death_signal(Some(Signal::TERM))?;
+
+    // No signal comes for a parent that has ended before that call.
+    if let Ok(supervisor) = std::env::var(SUPERVISOR_VARIABLE) {
+        ensure!(getppid().is_some_and(|it| it.as_raw_nonzero().to_string() == supervisor), "the supervisor has ended");
+    }
+
     Err(Command::new(program).args(arguments).exec()).with_context(|| format!("cannot run {}", program.display()))
 }

@@ -31,6 +31,19 @@ fn wrong_usage_is_two_and_failure_is_one() {
 
 #[cfg(fleets)]
 #[test]
+fn a_program_of_a_machine_does_not_start_after_its_supervisor_has_ended() {
+    let starts_for = |supervisor: u32| {
+        let mut child = Command::new(env!("CARGO_BIN_EXE_hubctl"));
+        child.args(["machine", "child", "true"]).env("ISTHMUS_SUPERVISOR_PID", supervisor.to_string());
+        child.output().expect("hubctl runs").status.success()
+    };
+
+    assert!(starts_for(std::process::id()));
+    assert!(!starts_for(std::process::id() + 1), "another process has adopted it");
+}
+
+#[cfg(fleets)]
+#[test]
 fn a_fleet_file_with_errors_starts_nothing_and_reports_them_all() {
     let directory = tempfile::tempdir().expect("a directory");
     let file = directory.path().join("fleet.yaml");

@@ -92,6 +92,8 @@ async fn machine(scenario: &Scenario, arguments: &Arguments) -> Table {
         table.add(case, "PSS, MiB", machine.pids().into_iter().map(usage::proportional_mib).sum());
         table.add(case, "without pages of files, MiB", used.iter().map(|it| it.anonymous_mib).sum());
         table.add(case, "% of a core", percent_of_a_core(&used));
+        table.add(case, "wake-ups a second", used.iter().map(wake_ups).sum());
+        table.add(case, "of them, the supervisor's", wake_ups(&used[0]));
         machine.hubctl(&["leave"]).await.expect("it leaves");
         scenario.fleet.start_again(&central).await.expect("they start");
     }
@@ -154,6 +156,10 @@ async fn until_all_are_connected(admin: SocketAddr) {
         (usable == SITES).then_some(()).ok_or_else(|| format!("{usable} are"))
     })
     .await;
+}
+
+fn wake_ups(used: &usage::Usage) -> f64 {
+    used.switches / IDLE_TIME.as_secs_f64()
 }
 
 fn percent_of_a_core(used: &[usage::Usage]) -> f64 {
