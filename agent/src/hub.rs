@@ -148,8 +148,9 @@ impl HubConnector {
                 continue;
             }
 
-            self.metrics.watching(mirror.revision);
+            // In this order, so that whoever sees the metric finds the membership.
             self.mirror.send_replace(Some(Arc::new(mirror.clone())));
+            self.metrics.watching(mirror.revision);
         }
     }
 }

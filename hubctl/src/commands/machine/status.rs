@@ -130,7 +130,7 @@ pub(super) async fn show(context: &Context, directory: &Directory) -> Result<u8>
         }
         if process.name == plan::AGENT && state.is_ok() {
             rows.extend([
-                Row::new("hub", hub(process.admin, &reports.membership).await),
+                Row::new("hub", hub(&reports)),
                 Row::new("manifests", manifests(directory, &settings, process.admin).await),
                 Row::new("storage", storage(process.admin).await),
                 Row::new("instance", instance(member.cluster.as_str(), &reports.membership)),
@@ -172,15 +172,19 @@ fn instance(name: &str, membership: &Membership) -> Result<String, String> {
     membership.problem(name).map_or_else(|| Ok(format!("{}{copies}", membership.instance)), Err)
 }
 
-async fn hub(agent: SocketAddr, membership: &Membership) -> Result<String, String> {
-    if let Some(error) = &membership.hub_error {
+fn hub(reports: &Reports) -> Result<String, String> {
+    if let Some(error) = &reports.membership.hub_error {
         return Err(format!("not connected: {error}"));
     }
-    let (_, page) = get(agent, "/metrics", ADMIN_TIMEOUT).await.map_err(|error| error.to_string())?;
-    let is_connected = String::from_utf8_lossy(&page).lines().any(|line| line == "isthmus_agent_hub_connected 1");
-    is_connected
+    reports
+        .is_connected
         .then(|| "connected".to_owned())
         .ok_or_else(|| format!("not connected; hint: the reason is known within 15 seconds, or {SEE_LOG}"))
+}
+
+async fn is_connected(agent: SocketAddr) -> bool {
+    let Ok((_, page)) = get(agent, "/metrics", ADMIN_TIMEOUT).await else { return false };
+    String::from_utf8_lossy(&page).lines().any(|line| line == "isthmus_agent_hub_connected 1")
 }
 
 async fn storage(agent: SocketAddr) -> Result<String, String> {
@@ -213,6 +217,8 @@ async fn manifests(directory: &Directory, settings: &Settings, agent: SocketAddr
 /// What the agent and the gateway know of other clusters. A process that does not answer has its own row.
 #[derive(Default)]
 struct Reports {
+    /// Whether the agent followed the hub before it gave its other answers.
+    is_connected: bool,
     membership: Membership,
     exports: Exports,
     imports: Imports,
@@ -225,8 +231,15 @@ impl Reports {
     async fn read(processes: &[Process]) -> Self {
         let admin = |name| processes.iter().find(|process| process.name == name).map(|process| process.admin);
         let Some((agent, gateway)) = admin(plan::AGENT).zip(admin(plan::GATEWAY)) else { return Self::default() };
+        Self::of(agent, gateway).await
+    }
+
+    async fn of(agent: SocketAddr, gateway: SocketAddr) -> Self {
+        // First, because an agent knows its scope only once it is connected.
+        let is_connected = is_connected(agent).await;
         let imports = get_document(agent, &GetImports, ADMIN_TIMEOUT).await;
         Self {
+            is_connected,
             has_agent_answered: imports.is_ok(),
             imports: imports.unwrap_or_default(),
             membership: get_document(agent, &GetMembership, ADMIN_TIMEOUT).await.unwrap_or_default(),
@@ -317,5 +330,47 @@ impl Reports {
             let state = row.transport.as_ref().map(ToString::to_string).ok_or_else(|| why(&row.last_error));
             Row::new(format!("calls from {}/{}", row.cluster, row.remote_gateway), state)
         }))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mesh::model::Scope;
+    use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
+    use tokio::net::TcpListener;
+
+    use super::*;
+
+    /// An agent that connects to the hub, and learns its scope, after so many answers.
+    async fn connect_after(listener: TcpListener, answers: usize) {
+        for number in 0.. {
+            let mut stream = BufReader::new(listener.accept().await.unwrap().0);
+            let mut head = String::new();
+            while !head.ends_with("\r\n\r\n") {
+                stream.read_line(&mut head).await.unwrap();
+            }
+
+            let is_connected = number >= answers;
+            let membership = Membership { scope: is_connected.then(Scope::default), ..Membership::default() };
+            let body = match head.starts_with("GET /metrics") {
+                true => format!("isthmus_agent_hub_connected {}", u8::from(is_connected)),
+                false => serde_json::to_string(&membership).unwrap(),
+            };
+            stream.write_all(format!("HTTP/1.0 200 OK\r\n\r\n{body}").as_bytes()).await.unwrap();
+        }
+    }
+
+    #[tokio::test]
+    async fn the_hub_is_never_fine_without_the_scope() {
+        for answers in 0..6 {
+            let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+            let address = listener.local_addr().unwrap();
+            tokio::spawn(connect_after(listener, answers));
+
+            let reports = Reports::of(address, address).await;
+
+            assert_eq!(hub(&reports).is_ok(), answers == 0);
+            assert!(hub(&reports).is_err() || reports.membership.scope.is_some(), "after {answers} answers");
+        }
     }
 }
