@@ -5,6 +5,7 @@
 
 mod contexts;
 mod control;
+mod expected;
 mod find;
 pub(crate) mod fleet;
 mod forward;
@@ -35,6 +36,7 @@ use crate::output::note;
 use crate::selection::{Clusters, Identity};
 
 pub(crate) use control::{Controlled, Role};
+pub(crate) use expected::AgentFacts;
 pub(crate) use find::{Proxy, UnmeshedPod};
 pub(crate) use forward::{ForwardCause, ForwardError};
 pub(crate) use kubernetes::read::Reading;
@@ -173,25 +175,20 @@ impl Installation {
         }
     }
 
-    /// The manifests of a fleet's clusters. It is empty for other installations, whose objects take long to read.
-    pub(crate) fn fleet_manifests(&self) -> Vec<ClusterManifests> {
+    /// False if it is certain without parsing any object that the cluster has none of this kind.
+    pub(crate) fn may_have_kind(&self, cluster: &Cluster, kind: &str) -> bool {
         match &self.backend {
-            Backend::Fleet(fleet) => fleet.declared(),
-            Backend::Kubernetes(_) | Backend::Hosts(_) => Vec::new(),
+            Backend::Fleet(fleet) => manifests::mentions(&fleet.manifest_directory(&cluster.name), kind),
+            Backend::Kubernetes(_) | Backend::Hosts(_) => true,
         }
     }
 
-    /// Every import that the exports of the clusters imply. `of_fleet` is the result of [`Self::fleet_manifests`].
-    pub(crate) async fn imports(&self, of_fleet: &[ClusterManifests]) -> Vec<Import> {
-        let mut imports = kubernetes::imports(&self.clusters).await;
-        if let Backend::Fleet(fleet) = &self.backend
-            && let Some(planned) = fleet.imports(of_fleet)
-        {
-            // Only the agents know of machines, and of other members that are not in the fleet file.
-            imports.retain(|import| self.clusters.iter().all(|cluster| cluster.name != import.from));
-            imports.splice(..0, planned);
+    /// Every import that the exports of the clusters imply.
+    pub(crate) async fn imports(&self, facts: &[AgentFacts<'_>]) -> Vec<Import> {
+        match &self.backend {
+            Backend::Fleet(fleet) => expected::in_fleet(fleet, facts).await,
+            Backend::Kubernetes(_) | Backend::Hosts(_) => expected::by_agents(facts),
         }
-        imports
     }
 
     /// What the agents of all clusters read, with `newer` on top of what one of them has, or each.

@@ -53,6 +53,21 @@ fn files_of(directory: &Path) -> Vec<PathBuf> {
     files
 }
 
+/// The digest of each manifest file of a directory by its name, as an agent reports them.
+pub(crate) fn digests(directory: &Path) -> BTreeMap<String, String> {
+    let digest = |path: PathBuf| {
+        let name = path.file_name()?.to_string_lossy().into_owned();
+        Some((name, identity::root_hash(&std::fs::read(&path).ok()?)))
+    };
+    files_of(directory).into_iter().filter_map(digest).collect_tree()
+}
+
+/// Whether a manifest file of a directory may contain a word.
+pub(crate) fn mentions(directory: &Path, word: &str) -> bool {
+    let mut contents = files_of(directory).into_iter().filter_map(|path| std::fs::read(path).ok());
+    contents.any(|bytes| decode(&bytes, "").map_or(true, |text| text.contains(word)))
+}
+
 /// Reads one file as text; `-` is standard input.
 pub(crate) fn read_one(path: &Path) -> Result<SourceText> {
     let (source, input): (String, Box<dyn Read>) = if path == Path::new("-") {

@@ -10,6 +10,8 @@ use anyhow::{Context, Result};
 use http::HeaderMap;
 use tokio::net::TcpStream;
 
+use crate::kept::KeptConnections;
+
 pub use request::{Call, CallProtocol, Reply, Stream, parse_url};
 pub use tunnel::{ConnectError, Tunnel, connect, connect_over};
 
@@ -28,6 +30,11 @@ impl Call {
     /// Like `send`, but over a connection to the sidecar that exists, such as a forwarded port.
     pub async fn send_over(&self, stream: impl Stream) -> Result<Reply> {
         self.within_timeout(self.exchange(stream)).await
+    }
+
+    /// Like `send`, but in HTTP/1.1 over a connection that stays open, and without trailers. The call may be made twice.
+    pub async fn send_kept(&self, kept: &KeptConnections) -> Result<Reply> {
+        self.within_timeout(http1::send_kept(self, kept)).await
     }
 
     async fn exchange(&self, stream: impl Stream) -> Result<Reply> {

@@ -1,4 +1,4 @@
-//! Requests to admin listeners, each with its own connection and deadline.
+//! Requests to admin listeners, each with its own deadline.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -6,13 +6,11 @@ use std::time::Duration;
 use admin_api::{Failure, Raw, Route};
 use bytes::Bytes;
 use http::{Method, Request, StatusCode};
-use http_body_util::{BodyExt, Empty, Limited};
+use http_body_util::{BodyExt, Full, Limited};
 use tokio::net::TcpStream;
 
 use crate::call::Stream;
-
-/// Maximum size of an admin response, in bytes.
-const BODY_MAX: usize = 64 * 1024 * 1024;
+use crate::kept::{BODY_MAX, KeptConnections, SendError};
 
 /// Why a request to an admin listener failed.
 #[derive(Debug, thiserror::Error)]
@@ -81,6 +79,19 @@ pub async fn get(address: SocketAddr, path: &str, within: Duration) -> Result<(S
     }
 }
 
+/// Like `get`, but over a connection that stays open.
+pub async fn get_kept(kept: &KeptConnections, path: &str, within: Duration) -> Result<(StatusCode, Bytes), GetError> {
+    let address = kept.address();
+    let sent = tokio::time::timeout(within, kept.send(request(address, path)?)).await;
+
+    match sent.map_err(|_| GetError::Timeout { address, within })? {
+        Ok(response) => Ok((response.status(), response.into_body())),
+        Err(SendError::Connect(source)) => Err(GetError::Connect { address, source }),
+        Err(SendError::Unanswered(error)) => Err(GetError::Broken { address, why: error.to_string() }),
+        Err(SendError::Truncated(error)) => Err(GetError::Broken { address, why: error.to_string() }),
+    }
+}
+
 /// Like `get`, but requires a success status and parses the body as JSON.
 pub async fn get_json(address: SocketAddr, path: &str, within: Duration) -> Result<serde_json::Value, GetError> {
     parse_json(address, path, get(address, path, within).await?)
@@ -88,7 +99,23 @@ pub async fn get_json(address: SocketAddr, path: &str, within: Duration) -> Resu
 
 /// Requests the document of a route.
 pub async fn get_document<R: Route>(address: SocketAddr, route: &R, within: Duration) -> Result<R::Document, GetError> {
-    read_document::<R>(address, &Raw::from_json(get_json(address, &route.target(), within).await?))
+    parse_document(address, route, get(address, &route.target(), within).await?)
+}
+
+/// The document in the response to a route.
+pub fn parse_document<R: Route>(
+    address: SocketAddr,
+    route: &R,
+    (status, body): (StatusCode, Bytes),
+) -> Result<R::Document, GetError> {
+    if status.is_success()
+        && let Ok(document) = serde_json::from_slice(&body)
+    {
+        return Ok(document);
+    }
+
+    // Going through untyped JSON is slower, but tells the errors apart.
+    read_document::<R>(address, &Raw::from_json(parse_json(address, &route.target(), (status, body))?))
 }
 
 /// Parses the response to a route.
@@ -123,15 +150,15 @@ async fn exchange(address: SocketAddr, path: &str) -> Result<(StatusCode, Bytes)
 /// Like `exchange`, but over a connection that exists, such as a forwarded port, and without a deadline.
 pub async fn get_over(stream: impl Stream, address: SocketAddr, path: &str) -> Result<(StatusCode, Bytes), GetError> {
     let broken = |why: String| GetError::Broken { address, why };
-    let request = Request::builder()
-        .method(Method::GET)
-        .uri(path)
-        .header(http::header::HOST, address.to_string())
-        .body(Empty::<Bytes>::new())
-        .map_err(|error| broken(error.to_string()))?;
+    let request = request(address, path)?;
     let response = http1_client::send(stream, request).await.map_err(|error| broken(error.to_string()))?;
     let status = response.status();
     let body = Limited::new(response.into_body(), BODY_MAX).collect().await;
     let body = body.map_err(|error| broken(error.to_string()))?;
     Ok((status, body.to_bytes()))
+}
+
+fn request(address: SocketAddr, path: &str) -> Result<Request<Full<Bytes>>, GetError> {
+    let request = Request::builder().method(Method::GET).uri(path).header(http::header::HOST, address.to_string());
+    request.body(Full::default()).map_err(|error| GetError::Broken { address, why: error.to_string() })
 }

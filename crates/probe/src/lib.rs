@@ -6,6 +6,8 @@ pub mod call;
 pub mod dns;
 pub mod echo;
 pub mod http;
+mod kept;
 mod target;
 
+pub use kept::KeptConnections;
 pub use target::parse_target;

@@ -2,6 +2,7 @@
 //!
 //! A row is `ok` only if its probe passed the hop that it names. A hop that cannot be tested is a warning.
 
+mod callers;
 mod claims;
 mod exported_hosts;
 mod gateways;

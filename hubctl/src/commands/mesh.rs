@@ -28,7 +28,7 @@ use crate::installation::Installation;
 use crate::output::{self, Table};
 pub(super) use leases::Leases;
 use member_state::MemberState;
-use reachability::{ClusterReachability, Observations};
+use reachability::{ClusterReachability, Observations, Testimony};
 use summaries::{Summaries, Summary};
 
 static MEMBER_COLUMNS: [&str; 9] =
@@ -194,6 +194,7 @@ pub(super) fn member_rows(
     // A cluster that has left still observes, but reaches nothing.
     observations.retain(|from, _| clusters.iter().any(|(.., cluster)| cluster.name == *from));
     reachability::add_claims(&mut observations, summaries, |name| leases.is_valid(name));
+    let testimony = Testimony::of(&observations);
 
     let now_ms = identity::now_ms();
     let row = |(.., record): (String, String, Cluster)| {
@@ -202,7 +203,7 @@ pub(super) fn member_rows(
         let Cluster { name, trust_domain, joined_at_ms, .. } = record;
         let lease = leases.get(&name);
         MemberRow {
-            reachability: reachability::evaluate(&name, leases.is_valid(&name), &observations),
+            reachability: testimony.evaluate(&name, leases.is_valid(&name)),
             lease: match lease {
                 Some(lease) if lease.live => "live".to_owned(),
                 Some(lease) => format!("stale since {}", format_relative_time(lease.changed_at_ms)),

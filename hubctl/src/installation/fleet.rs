@@ -13,7 +13,7 @@ use mesh::model::ClusterName;
 use tokio::net::TcpSocket;
 
 use super::kubernetes::NamedContext;
-use super::model::{Cluster, Import};
+use super::model::Cluster;
 
 /// A fleet on this machine.
 pub(crate) type Fleet = Arc<dyn RunningFleet>;
@@ -26,10 +26,8 @@ pub(crate) trait RunningFleet: Debug + Send + Sync {
     fn kind_contexts(&self) -> Option<Vec<NamedContext>>;
     fn clusters(&self) -> Vec<Cluster>;
     fn agent_directory(&self, cluster: &str) -> PathBuf;
-    /// What is in the directories of all clusters.
-    fn declared(&self) -> Vec<ClusterManifests>;
-    /// The imports that the [declared](Self::declared) manifests imply; `None` if only the agents know.
-    fn imports(&self, declared: &[ClusterManifests]) -> Option<Vec<Import>>;
+    /// The directory from which the agent of a cluster reads its objects.
+    fn manifest_directory(&self, cluster: &str) -> PathBuf;
     /// What the agents read, with `newer` on top of what one of them has, or each.
     fn manifests(&self, newer: &[Manifest], of: Option<&ClusterName>) -> Vec<ClusterManifests>;
     fn names_of_addresses(&self, cluster: &str) -> BTreeMap<IpAddr, String>;

@@ -2,7 +2,7 @@
 //! are reached through the API server.
 
 mod gateways;
-mod imports;
+pub(super) mod imports;
 mod namespace;
 mod objects;
 mod pods;
@@ -13,13 +13,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::time::Duration;
 
-use admin_api::agent::{GetExports, GetImports, GetMesh};
+use admin_api::agent::GetMesh;
 use admin_api::gateway::GetView;
 use admin_api::view::MeshIdentity;
 use anyhow::{Context as _, Result};
 use config::analyze::{ClusterManifests, Kubernetes};
 use federation_crds::Manifest;
-use futures_util::future::join_all;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::api::ListParams;
@@ -27,7 +26,7 @@ use kube::{Api, Client};
 use mesh::CollectTree as _;
 use mesh::model::{ClusterName, MeshId, MeshInfo, TrustDomain};
 
-use super::model::{Cluster, Import};
+use super::model::Cluster;
 use crate::kubernetes::{client, cluster_dns};
 use crate::manifests;
 use crate::output::note;
@@ -77,23 +76,6 @@ pub(super) async fn identity(cluster: &Cluster) -> Option<MeshIdentity> {
         }
     }
     None
-}
-
-/// Every import that the exports of the clusters imply, and those from clusters that no context leads to.
-pub(super) async fn imports(clusters: &[Cluster]) -> Vec<Import> {
-    let agents = clusters.iter().map(|cluster| async move {
-        let (exports, imports) = tokio::join!(
-            cluster.agent.get_document(&GetExports, REQUEST_TIMEOUT),
-            cluster.agent.get_document(&GetImports, REQUEST_TIMEOUT)
-        );
-        imports::Agent {
-            cluster: &cluster.name,
-            namespaces: &cluster.namespaces,
-            exports: exports.unwrap_or_default(),
-            imports: imports.unwrap_or_default(),
-        }
-    });
-    imports::imports(&join_all(agents).await)
 }
 
 /// The pod names by IP address, including pods without a sidecar.

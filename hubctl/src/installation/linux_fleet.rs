@@ -17,7 +17,7 @@ use tokio::net::TcpSocket;
 use super::fleet::RunningFleet;
 use super::kubernetes::NamedContext;
 use super::listener::Listener;
-use super::model::{Cluster, EdgeGateway, Import, Pod, Process, Sidecar};
+use super::model::{Cluster, EdgeGateway, Pod, Process, Sidecar};
 use crate::manifests;
 
 impl RunningFleet for Fleet {
@@ -43,12 +43,8 @@ impl RunningFleet for Fleet {
         self.layout.agent(cluster)
     }
 
-    fn declared(&self) -> Vec<ClusterManifests> {
-        fleet_manifests(self, None)
-    }
-
-    fn imports(&self, declared: &[ClusterManifests]) -> Option<Vec<Import>> {
-        imports(declared)
+    fn manifest_directory(&self, cluster: &str) -> PathBuf {
+        self.layout.manifests(cluster)
     }
 
     fn manifests(&self, newer: &[Manifest], of: Option<&ClusterName>) -> Vec<ClusterManifests> {
@@ -121,27 +117,6 @@ fn pod(plan: &PodPlan) -> Pod {
         labels: plan.labels.clone(),
         sidecar: plan.mesh.then(sidecar),
     }
-}
-
-/// By the manifests that the clusters have now, because exports may have been applied or deleted since the fleet started.
-/// `None` if a file is invalid: only the agent knows its last valid content.
-fn imports(clusters: &[ClusterManifests]) -> Option<Vec<Import>> {
-    if clusters.iter().any(|cluster| !cluster.found.is_empty()) {
-        return None;
-    }
-    let mut imports = Vec::new();
-    for from in clusters {
-        for to in clusters.iter().map(|to| &to.mesh.cluster).filter(|to| **to != from.mesh.cluster) {
-            imports.extend(from.exported_to(to).map(|(name, service)| Import {
-                namespace: name.namespace().to_string(),
-                name: name.name().to_owned(),
-                from: from.mesh.cluster.to_string(),
-                to: to.to_string(),
-                ports: service.ports.iter().map(|port| (port.number, port.protocol)).collect(),
-            }));
-        }
-    }
-    Some(imports)
 }
 
 /// By the EndpointSlices of the cluster's directory, which also has those of Services that were applied later.

@@ -4,7 +4,6 @@ use std::future::ready;
 use std::time::Duration;
 
 use config::Severity;
-use config::analyze::ClusterManifests;
 
 use super::probe::{Check, Verdict};
 use crate::gateway_health::{self, GatewayHealth};
@@ -13,14 +12,9 @@ use crate::installation::{Cluster, Installation};
 /// For reading all objects of a cluster.
 const READ_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// `of_fleet` has the manifests that were read already.
-pub(super) async fn checks(
-    installation: &Installation,
-    cluster: &Cluster,
-    of_fleet: &[ClusterManifests],
-) -> Vec<Check> {
-    let known = of_fleet.iter().find(|it| it.mesh.cluster.as_str() == cluster.name);
-    if known.is_some_and(|it| it.gateways().is_empty() && it.found.is_empty()) {
+pub(super) async fn checks(installation: &Installation, cluster: &Cluster) -> Vec<Check> {
+    // A ListenerSet has a row only together with its Gateway.
+    if !installation.may_have_kind(cluster, "Gateway") {
         return Vec::new();
     }
 

@@ -1,46 +1,53 @@
 //! The hops of an installation, from the inside out.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use admin_api::agent::GetImports;
 use admin_api::live::Problem;
 use futures_util::future::join_all;
 use mesh::CollectTree as _;
 
 use super::super::mesh::standing::Standing;
 use super::super::mesh::summaries;
+use super::callers::Callers;
+use super::paths::ProbingGateway;
 use super::probe::{Check, PROBE_TIMEOUT, Verdict, unanswered};
 use super::{
     claims, exported_hosts, gateways, hub, members, paths, requests, source, states, unmeshed_clients, versions,
 };
+use crate::commands::scope::enforcement::Scopes;
 use crate::context::Context;
-use crate::installation::{Cluster, Import, Installation, Listener};
+use crate::installation::{AgentFacts, Cluster, Import, Installation, Listener};
 
 /// Every check: hub, then per cluster its components and its paths, then requests, then ingress and egress gateways.
 pub(super) async fn checks(context: &Context, installation: &Installation) -> Vec<Check> {
+    let facts_and_imports = async {
+        let facts = join_all(installation.clusters.iter().map(AgentFacts::of)).await;
+        let imports = installation.imports(&facts).await;
+        (facts, imports)
+    };
+    let (standing, leases, summaries, (facts, mut imports), records, hosts) = tokio::join!(
+        Box::pin(states::standing(context, installation)),
+        Box::pin(states::leases(context)),
+        Box::pin(summaries::read(context)),
+        Box::pin(facts_and_imports),
+        members::records(context),
+        Box::pin(exported_hosts::checks(&installation.clusters))
+    );
+    let scopes = Scopes::of(&records);
+    imports.retain(|import| members::is_in_scope(&scopes, import));
+
     let mut checks = hub::checks(context);
     for Problem { cluster, message } in installation.unreadable.clone() {
         let seen = format!("{message}; hint: its own hops were not tested; see its state below");
         checks.push(Check::new(format!("{cluster}: Kubernetes API"), async { Err(seen) }));
     }
-    for cluster in &installation.clusters {
-        checks.extend(components(cluster));
-        checks.extend(source::checks(cluster));
+    for facts in &facts {
+        checks.extend(components(facts));
+        checks.extend(source::checks(facts));
     }
     if !installation.clusters.is_empty() {
         checks.push(versions::of_clusters(installation.clusters.clone()));
     }
-
-    let of_fleet = installation.fleet_manifests();
-    let (standing, leases, summaries, mut imports, records, hosts) = tokio::join!(
-        Box::pin(states::standing(context, installation)),
-        Box::pin(states::leases(context)),
-        Box::pin(summaries::read(context)),
-        installation.imports(&of_fleet),
-        members::records(context),
-        Box::pin(exported_hosts::checks(&installation.clusters))
-    );
-    imports.retain(|import| members::is_in_scope(&records, import));
 
     // Other rows report a hub that does not answer at all.
     if let (Ok(_), Err(error)) = (&leases, &summaries) {
@@ -48,7 +55,7 @@ pub(super) async fn checks(context: &Context, installation: &Installation) -> Ve
     }
     let summaries = summaries.unwrap_or_default();
 
-    checks.extend(Box::pin(members::checks(&records, &installation.clusters, leases.as_ref().ok())).await);
+    checks.extend(Box::pin(members::checks(&records, &scopes, &installation.clusters, leases.as_ref().ok())).await);
     checks.extend(Box::pin(members::restore_checks(context)).await);
     checks.extend(Box::pin(super::join_entries::checks(context, &records)).await);
     checks.extend(states::checks(installation, &standing, &leases, &summaries));
@@ -58,7 +65,7 @@ pub(super) async fn checks(context: &Context, installation: &Installation) -> Ve
     let of_clients = installation.clusters.iter().map(unmeshed_clients::checks);
     checks.extend(join_all(of_clients).await.into_iter().flatten());
 
-    let of_gateways = installation.clusters.iter().map(|it| gateways::checks(installation, it, &of_fleet));
+    let of_gateways = installation.clusters.iter().map(|it| gateways::checks(installation, it));
     let of_gateways = join_all(of_gateways).await;
     for (cluster, of_gateways) in installation.clusters.iter().zip(of_gateways) {
         checks.extend(edges(installation, cluster));
@@ -87,32 +94,34 @@ fn between_clusters(clusters: &[Cluster], imports: &[Import], standing: &Standin
     for cluster in clusters {
         let remotes: BTreeSet<&str> =
             imports.iter().filter(|import| import.to == cluster.name).map(|import| import.from.as_str()).collect_tree();
+        let gateways = Vec::from_iter(cluster.gateways.iter().map(ProbingGateway::new));
         for remote in remotes {
             let of_remote = clusters.iter().find(|it| it.name == remote).map_or(&[][..], |it| &it.gateways);
-            checks.extend(
-                cluster.gateways.iter().map(|gateway| paths::check(cluster, gateway, (remote, of_remote), standing)),
-            );
+            checks.extend(gateways.iter().map(|gateway| paths::check(cluster, gateway, (remote, of_remote), standing)));
         }
     }
 
+    let callers: BTreeMap<_, _> =
+        clusters.iter().map(|it| (&it.name, Callers::of(it, &standing.observations))).collect_tree();
     let is_meant_to_work = |import: &&Import| {
         standing.revocation_between(&import.to, &import.from).is_none() && !standing.is_removed(&import.to)
     };
     for import in imports.iter().filter(is_meant_to_work) {
-        let to = clusters.iter().find(|cluster| cluster.name == import.to);
-        let of_import = to.into_iter().flat_map(|to| requests::checks(import, to, &standing.observations));
+        let of_import = callers.get(&import.to).into_iter().flat_map(|callers| requests::checks(import, callers));
         checks.extend(of_import.map(|check| check.limited_in(&import.to)));
     }
     checks
 }
 
-fn components(cluster: &Cluster) -> Vec<Check> {
+fn components(facts: &AgentFacts<'_>) -> Vec<Check> {
+    let cluster = facts.cluster;
     let admin = |name: &str, listener: &Listener| {
         let hop = format!("{}: {name}", cluster.name);
         Check::judged(hop, ready(listener.clone()))
     };
     let mut checks: Vec<Check> = cluster.agents.iter().map(|agent| admin(&agent.name, &agent.admin)).collect();
-    checks.push(Check::optional(format!("{}: facts of other clusters", cluster.name), facts(cluster.agent.clone())));
+    let rejected = std::future::ready(rejected_facts(facts));
+    checks.push(Check::optional(format!("{}: facts of other clusters", cluster.name), rejected));
     checks.extend(cluster.dns.iter().chain(&cluster.gateways).map(|process| admin(&process.name, &process.admin)));
     for (pod, sidecar) in cluster.meshed() {
         let (hop, ready) = (format!("{}: sidecar of {}", cluster.name, pod.name), ready(sidecar.admin.clone()));
@@ -131,8 +140,8 @@ fn components(cluster: &Cluster) -> Vec<Check> {
 }
 
 /// A cluster whose facts are rejected is missing among the imports, and no other hop says why.
-async fn facts(agent: Listener) -> Result<String, String> {
-    let imports = agent.get_document(&GetImports, PROBE_TIMEOUT).await.map_err(|error| unanswered(&error).1)?;
+fn rejected_facts(facts: &AgentFacts<'_>) -> Result<String, String> {
+    let imports = facts.imports.as_ref().map_err(|error| unanswered(error).1)?;
     match imports.refused.first() {
         Some(first) => Err(first.message.clone()),
         None => Ok("none rejected".to_owned()),

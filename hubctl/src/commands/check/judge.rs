@@ -3,11 +3,37 @@
 use admin_api::proxy::{Decision, Explanation};
 use hyper::HeaderMap;
 use mesh::model::Denial;
+use serde::Deserialize;
+use serde::de::IgnoredAny;
 
 use super::probe::Verdict;
 
 /// The header in which a proxy gives its reason for rejecting a request.
 const DENIAL: &str = "x-isthmus-denial";
+
+/// Whether the response of `/debug/explain` has a target, in which case [`probe_route`] accepts it. It skips all other fields,
+/// which takes a fraction of the time.
+pub(super) fn has_target(body: &[u8]) -> bool {
+    #[derive(Deserialize)]
+    struct Explanation {
+        decision: Decision,
+    }
+    #[derive(Deserialize)]
+    struct Decision {
+        outcome: Outcome,
+    }
+    #[derive(Deserialize)]
+    struct Outcome {
+        tiers: Vec<Tier>,
+    }
+    #[derive(Deserialize)]
+    struct Tier {
+        targets: Vec<IgnoredAny>,
+    }
+
+    let explained = serde_json::from_slice::<Explanation>(body);
+    explained.is_ok_and(|it| it.decision.outcome.tiers.iter().any(|tier| !tier.targets.is_empty()))
+}
 
 /// Judges `/debug/explain` of the host that probes `cluster`. If no probe can be sent, the error is the result of the row.
 pub(super) fn probe_route(explained: &Explanation, cluster: &str) -> Result<(), (Verdict, String)> {
@@ -69,14 +95,18 @@ mod tests {
     use super::*;
 
     fn verdict(decision: Value) -> Verdict {
-        let explained = from_value(json!({"decision": decision})).unwrap();
-        probe_route(&explained, "west").map_or_else(|(verdict, _)| verdict, |()| Verdict::Ok)
+        let answer = json!({"decision": decision});
+        let judged = probe_route(&from_value(answer.clone()).unwrap(), "west");
+
+        assert_eq!(has_target(answer.to_string().as_bytes()), judged.is_ok());
+        judged.map_or_else(|(verdict, _)| verdict, |()| Verdict::Ok)
     }
 
     #[test]
     fn a_probe_is_sent_if_it_has_a_target() {
         let targets = json!([{"target": "remote", "cluster": "west"}]);
         assert_eq!(verdict(json!({"outcome": {"outcome": "forward", "tiers": [{"targets": targets}]}})), Verdict::Ok);
+        assert_eq!(verdict(json!({"outcome": {"outcome": "forward", "tiers": [{"targets": []}]}})), Verdict::Fail);
     }
 
     #[test]

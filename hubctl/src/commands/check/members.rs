@@ -1,18 +1,16 @@
 //! Copies of members, whether scopes are enforced, and what has come back after a restore.
 
-use std::collections::BTreeMap;
 use std::future::ready;
 
 use admin_api::agent::GetMembership;
 use api::hub::Cluster as Record;
-use mesh::CollectTree as _;
 use mesh::model::ScopeRecord;
 
 use super::probe::{Check, PROBE_TIMEOUT, Verdict};
 use crate::commands::hub::decisions::{self, Report};
 use crate::commands::mesh::Leases;
 use crate::commands::mesh::standing::copies_problem;
-use crate::commands::scope::enforcement;
+use crate::commands::scope::enforcement::{self, Scopes};
 use crate::context::Context;
 use crate::installation::{Cluster, Import};
 
@@ -33,7 +31,12 @@ pub(super) async fn restore_checks(context: &Context) -> Vec<Check> {
 }
 
 /// Only a mesh with copies or scopes has these rows.
-pub(super) async fn checks(records: &[Record], clusters: &[Cluster], leases: Option<&Leases>) -> Vec<Check> {
+pub(super) async fn checks(
+    records: &[Record],
+    scopes: &Scopes<'_>,
+    clusters: &[Cluster],
+    leases: Option<&Leases>,
+) -> Vec<Check> {
     let row = |hop: String, verdict: Verdict, seen: String| Check::judged(hop, ready((verdict, seen)));
     let mut checks = Vec::new();
     for record in records {
@@ -54,10 +57,9 @@ pub(super) async fn checks(records: &[Record], clusters: &[Cluster], leases: Opt
         );
         checks.push(row("clusters: restored scopes".to_owned(), Verdict::Warn, seen));
     }
-    let peers = records.iter().filter_map(|it| Some(enforcement::peers(&it.name, &it.restriction()?, records)));
-    let peers: BTreeMap<_, _> = peers.flatten().map(|it| (&it.name, it)).collect_tree();
+    let peers = scopes.enforcers(records);
     if !peers.is_empty() {
-        let mut gaps = enforcement::gaps(peers.into_values().collect(), clusters).await;
+        let mut gaps = enforcement::gaps(peers, clusters).await;
         if let Some(leases) = leases {
             gaps.judge_by_leases(leases);
         }
@@ -71,8 +73,8 @@ pub(super) async fn checks(records: &[Record], clusters: &[Cluster], leases: Opt
 }
 
 /// An import that a scope forbids is not meant to work.
-pub(super) fn is_in_scope(records: &[Record], import: &Import) -> bool {
-    let scope = |name: &str| records.iter().find(|it| it.name == name)?.restriction();
+pub(super) fn is_in_scope(scopes: &Scopes<'_>, import: &Import) -> bool {
+    let scope = |name: &str| scopes.get(name);
     let service = format!("{}/{}", import.namespace, import.name);
     scope(&import.from).is_none_or(|it| it.peers.covers(&import.to) && it.may_export.covers(&service))
         && scope(&import.to).is_none_or(|it| it.peers.covers(&import.from) && it.may_import.covers(&service))

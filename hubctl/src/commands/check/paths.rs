@@ -1,22 +1,56 @@
 //! The hop from a gateway to the gateways of another cluster.
 
+use std::collections::BTreeMap;
 use std::future::ready;
+use std::sync::Arc;
 
 use ::mesh::transport::Transport;
 use admin_api::gateway::{GetPaths, GetReverseConnections, PathRow};
+use tokio::sync::OnceCell;
 
 use super::super::mesh::standing::Standing;
 use super::probe::{Check, PROBE_TIMEOUT, Verdict, unanswered};
 use crate::installation::{Cluster, Process};
 
+/// The paths of a gateway by remote cluster, or the row that says why they are not known.
+type Probed = Result<BTreeMap<String, Vec<PathRow>>, (Verdict, String)>;
+
+/// A gateway that is asked once to probe all its paths, however many rows show them.
+#[derive(Clone)]
+pub(super) struct ProbingGateway {
+    process: Process,
+    probed: Arc<OnceCell<Probed>>,
+}
+
+impl ProbingGateway {
+    pub(super) fn new(process: &Process) -> Self {
+        Self { process: process.clone(), probed: Arc::default() }
+    }
+
+    async fn paths_to(&self, remote: &str) -> Result<Vec<PathRow>, (Verdict, String)> {
+        let by_cluster = self.probed.get_or_init(|| self.probe()).await.as_ref().map_err(Clone::clone)?;
+        Ok(by_cluster.get(remote).cloned().unwrap_or_default())
+    }
+
+    async fn probe(&self) -> Probed {
+        let paths = self.process.admin.get_document(&GetPaths { probe: true }, PROBE_TIMEOUT).await;
+
+        let mut by_cluster = BTreeMap::<_, Vec<_>>::new();
+        for path in paths.map_err(|error| unanswered(&error))? {
+            by_cluster.entry(path.cluster.clone()).or_default().push(path);
+        }
+        Ok(by_cluster)
+    }
+}
+
 /// The probe results of one gateway for each gateway of another cluster.
 pub(super) fn check(
     cluster: &Cluster,
-    gateway: &Process,
+    gateway: &ProbingGateway,
     (remote, of_remote): (&str, &[Process]),
     standing: &Standing,
 ) -> Check {
-    let hop = format!("{}/{} -> {remote} (QUIC)", cluster.name, gateway.name);
+    let hop = format!("{}/{} -> {remote} (QUIC)", cluster.name, gateway.process.name);
     if let Some(why) = standing.revocation_between(&cluster.name, remote) {
         return Check::optional(hop, async move { Err(format!("not tested: {why}")) });
     }
@@ -41,17 +75,16 @@ pub(super) fn check(
     let remote = remote.to_owned();
     let of_remote = of_remote.to_vec();
     Check::judged(hop, async move {
-        let mut paths = match gateway.admin.get_document(&GetPaths { probe: true }, PROBE_TIMEOUT).await {
+        let mut paths = match gateway.paths_to(&remote).await {
             Ok(paths) => paths,
-            Err(error) => return unanswered(&error),
+            Err(row) => return row,
         };
-        paths.retain(|path| path.cluster == remote);
         if let Some(problem) = problem.filter(|_| paths.is_empty()) {
             return (Verdict::Fail, problem);
         }
         for path in paths.iter_mut().filter(|path| path.reverse && !path.usable) {
             let dialler = of_remote.iter().find(|it| it.name == path.remote_gateway);
-            path.last_error = error_of_dialler(dialler, (&own, &gateway.name)).await.or(path.last_error.take());
+            path.last_error = error_of_dialler(dialler, (&own, &gateway.process.name)).await.or(path.last_error.take());
         }
         let (verdict, mut detail) = judge_paths(&paths, &remote);
         if is_untrusted && accepts_nothing(&paths) {
@@ -138,9 +171,35 @@ fn judge_paths(paths: &[PathRow], remote: &str) -> (Verdict, String) {
 
 #[cfg(test)]
 mod tests {
+    use futures_util::future::join_all;
     use serde_json::{from_value, json};
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+    use tokio::net::TcpListener;
 
     use super::*;
+    use crate::installation::Listener;
+
+    #[tokio::test]
+    async fn a_gateway_probes_once_for_the_rows_of_all_members() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let admin = Listener::Socket(listener.local_addr().unwrap());
+        let gateway = ProbingGateway::new(&Process { name: "gateway-1".to_owned(), node: String::new(), admin });
+        let sites = Vec::from_iter((0..200).map(|number| format!("site-{number}")));
+        let body = json!(Vec::from_iter(sites.iter().map(|site| json!({"cluster": site})))).to_string();
+
+        let answer_once = async move {
+            let (mut stream, _) = listener.accept().await.unwrap();
+            stream.read_u8().await.unwrap();
+            let response = format!("HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n{body}", body.len());
+            stream.write_all(response.as_bytes()).await.unwrap();
+            stream
+        };
+        let (_open, rows) = tokio::join!(answer_once, join_all(sites.iter().map(|site| gateway.paths_to(site))));
+
+        for (site, paths) in sites.iter().zip(rows) {
+            assert!(matches!(&paths.unwrap()[..], [only] if only.cluster == *site), "{site}");
+        }
+    }
 
     #[test]
     fn one_broken_path_of_two_is_named() {

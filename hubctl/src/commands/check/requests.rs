@@ -2,17 +2,18 @@
 
 use std::time::{Duration, Instant};
 
-use admin_api::proxy::{Explain, Explanation, RequestQuery};
+use admin_api::Route as _;
+use admin_api::proxy::{Explain, RequestQuery};
 use mesh::model::Protocol;
 use mesh::model::{ClusterName, Host, ServiceName};
 use probe::call::{Call, ConnectError, connect_over};
 use probe::dns::RecordType;
 use tokio::io::AsyncReadExt;
 
+use super::callers::{Caller, Callers};
 use super::judge;
 use super::probe::{Check, PROBE_TIMEOUT, Verdict, unanswered};
-use crate::commands::mesh::reachability::{Observations, revoked_by};
-use crate::installation::{Cluster, ForwardCause, ForwardError, Import, Listener, Sidecar};
+use crate::installation::{Cluster, ForwardCause, ForwardError, Import, Sidecar};
 
 /// A server that rejects a connection closes it sooner than this.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(300);
@@ -27,33 +28,29 @@ struct Probe {
 }
 
 /// The name of an import, and one request for each of its ports.
-pub(super) fn checks(import: &Import, to: &Cluster, observations: &Observations) -> Vec<Check> {
+pub(super) fn checks(import: &Import, callers: &Callers<'_>) -> Vec<Check> {
     let host = clusterset_host(import);
-    let usable =
-        to.meshed().filter(|(_, sidecar)| !sidecar.is_starting && !matches!(sidecar.outbound, Listener::Absent(_)));
-    let usable = usable
-        .filter(|(pod, _)| revoked_by(&to.identity(&pod.namespace, &pod.service_account), observations).is_empty());
-    // Policies and Sidecar resources are most likely to allow a client of the service's own namespace.
-    let client = usable.min_by_key(|(pod, _)| pod.namespace != import.namespace);
+    let to = callers.cluster;
+    let client = callers.for_namespace(&import.namespace);
     let probe = |sidecar: &Sidecar, (port, protocol)| Probe {
         sidecar: sidecar.clone(),
         import: import.clone(),
         port,
         protocol,
     };
-    let first = client.zip(import.ports.first()).map(|((_, sidecar), port)| probe(sidecar, *port));
+    let first = client.zip(import.ports.first()).map(|(client, port)| probe(&client.sidecar, *port));
     let of_name = || dns_check(&host, to, first).in_group(format!("{}: dns names of imports", to.name), &import.name);
     let mut checks = Vec::from_iter((!to.dns.is_empty()).then(of_name));
 
     let in_group = |check: Check| check.in_group(format!("{} -> services in {}", to.name, import.from), &import.name);
-    let Some((pod, sidecar)) = client else {
+    let Some(Caller { workload, sidecar }) = client else {
         let why = format!("not tested: no sidecar in {} can send a probe", to.name);
         checks.push(in_group(Check::optional(format!("{} -> {host} in {}", to.name, import.from), async { Err(why) })));
         return checks;
     };
     for (port, protocol) in import.ports.iter().copied() {
         let (transport, tested) = if protocol == Protocol::Udp { ("/udp", " (route only)") } else { ("", "") };
-        let hop = format!("{}/{} -> {host}:{port}{transport} in {}{tested}", to.name, pod.workload, import.from);
+        let hop = format!("{}/{workload} -> {host}:{port}{transport} in {}{tested}", to.name, import.from);
         checks.push(in_group(Check::judged(hop, probe(sidecar, (port, protocol)).run())));
     }
     checks
@@ -122,23 +119,32 @@ impl Probe {
         let invalid = |error: mesh::model::NameError| (Verdict::Fail, error.to_string());
         let service = format!("{namespace}/{name}").parse::<ServiceName>().map_err(invalid)?;
         let host = Host::probe(service, ClusterName::new(from).map_err(invalid)?).text();
-        judge::probe_route(&self.explain(&host).await?, from)?;
+        self.check_route(&host).await?;
         Ok(host)
     }
 
-    async fn explain(&self, host: &str) -> Result<Explanation, (Verdict, String)> {
+    async fn check_route(&self, host: &str) -> Result<(), (Verdict, String)> {
         let udp = self.protocol == Protocol::Udp;
         let query = RequestQuery { host: host.to_owned(), port: Some(self.port), udp, ..RequestQuery::default() };
-        let answer = self.sidecar.admin.get_document(&Explain(query), PROBE_TIMEOUT).await;
-        let answer = answer.map_err(|error| unanswered(&error))?;
-        answer.into_result().map_err(|failure| (Verdict::Fail, failure.error))
+        let route = Explain(query);
+
+        let admin = &self.sidecar.admin;
+        let (status, body) = admin.get(&route.target(), PROBE_TIMEOUT).await.map_err(|error| unanswered(&error))?;
+        if status.is_success() && judge::has_target(&body) {
+            return Ok(());
+        }
+
+        let answer = probe::http::parse_document(admin.address(), &route, (status, body));
+        let answer = answer.map_err(|error| unanswered(&error.into()))?;
+        let explained = answer.into_result().map_err(|failure| (Verdict::Fail, failure.error))?;
+        judge::probe_route(&explained, &self.import.from)
     }
 
     /// The server's sidecar speaks the declared version of HTTP to the application.
     async fn send_request(&self, host: &str) -> anyhow::Result<(Verdict, String)> {
         let proxy = &self.sidecar.outbound;
         let call = Call::get(proxy.address(), &format!("http://{host}:{}/", self.port))?;
-        let reply = proxy.with_connection(PROBE_TIMEOUT, |stream| async move { call.send_over(stream).await }).await?;
+        let reply = proxy.call(&call, PROBE_TIMEOUT).await?;
         let status = reply.status.map(|status| status.as_u16()).unwrap_or_default();
         Ok(judge::response(status, &reply.headers, &String::from_utf8_lossy(&reply.body)))
     }

@@ -1,20 +1,23 @@
 //! What of a cluster's own objects is not in effect, and what its agents cannot store.
 
-use admin_api::agent::{GetExports, GetSource, Source};
+use std::future::ready;
+
+use admin_api::agent::{GetSource, Source};
 
 use super::probe::{Check, PROBE_TIMEOUT, Verdict, unanswered};
-use crate::installation::{Cluster, Listener};
+use crate::installation::{AgentFacts, Listener};
 
 /// The reasons of an export's conditions that need an operator's attention.
 const EXPORT_PROBLEMS: [&str; 7] =
     ["Refused", "NoSidecar", "HostNotAllowed", "InvalidPorts", "HostNotResolved", "AddressNotAllowed", "StaleAnswer"];
 
-pub(super) fn checks(cluster: &Cluster) -> [Check; 3] {
+pub(super) fn checks(facts: &AgentFacts<'_>) -> [Check; 3] {
+    let cluster = facts.cluster;
     let agents: Vec<_> = cluster.agents.iter().map(|agent| agent.admin.clone()).collect();
     [
         Check::judged(format!("{}: manifests", cluster.name), manifests(agents.clone())),
         Check::judged(format!("{}: storage", cluster.name), storage(agents)),
-        Check::optional(format!("{}: exports", cluster.name), exports(cluster.agent.clone())),
+        Check::optional(format!("{}: exports", cluster.name), ready(exports(facts))),
     ]
 }
 
@@ -76,8 +79,8 @@ pub(crate) fn storage_problem(source: &Source) -> Option<String> {
     source.unstored.first().map(|why| hint::one_line(&hint::join(why, hint)))
 }
 
-async fn exports(agent: Listener) -> Result<String, String> {
-    let exports = agent.get_document(&GetExports, PROBE_TIMEOUT).await.map_err(|error| unanswered(&error).1)?;
+fn exports(facts: &AgentFacts<'_>) -> Result<String, String> {
+    let exports = facts.exports.as_ref().map_err(|error| unanswered(error).1)?;
     let refused = exports.exports.iter().find_map(|export| {
         let ready = export.conditions.iter().find(|it| EXPORT_PROBLEMS.contains(&it.reason.as_str()))?;
         Some(format!("{}: {}", export.service, hint::one_line(&ready.message)))

@@ -5,9 +5,11 @@ use std::collections::BTreeSet;
 use std::future::ready;
 use std::time::Duration;
 
+use mesh::CollectTree as _;
+
 use super::probe::{Check, Verdict};
 use crate::commands::mesh::member_state::MemberState;
-use crate::commands::mesh::reachability::{self, ClusterReachability, Observations};
+use crate::commands::mesh::reachability::{self, ClusterReachability, Observations, Testimony};
 use crate::commands::mesh::standing::{Standing, joined};
 use crate::commands::mesh::summaries::Summaries;
 use crate::commands::mesh::{Leases, known_members};
@@ -22,7 +24,7 @@ pub(super) async fn standing(context: &Context, installation: &Installation) -> 
     let (clusters, client) = (&installation.clusters, context.hub().map_err(|error| error.to_string()));
     let (members, observations) = tokio::join!(known_members(client), reachability::observe(clusters));
     let joined = context.operator().map(|operator| joined(clusters, operator.mesh_id.as_str())).unwrap_or_default();
-    Standing { members, joined, observations }
+    Standing { members: members.map(|names| names.into_iter().collect_tree()), joined, observations }
 }
 
 /// The error is the text of a member's row.
@@ -44,12 +46,13 @@ pub(super) fn checks(
         reachability::add_claims(&mut observations, summaries, |name| leases.is_valid(name));
     }
 
+    let testimony = Testimony::of(&observations);
     let judge = |name: &str| match (standing.problem(name), leases) {
         (Some(problem), _) => (Verdict::Warn, problem),
         (None, Err(why)) => (Verdict::Warn, why.clone()),
         (None, Ok(leases)) => {
             let has_valid_lease = leases.is_valid(name);
-            let seen = reachability::evaluate(name, has_valid_lease, &observations);
+            let seen = testimony.evaluate(name, has_valid_lease);
             let is_probed = is_probed(name, &seen, &standing.observations);
             Member { name, seen, has_valid_lease, is_probed }.judge(installation)
         }
@@ -62,8 +65,9 @@ pub(super) fn checks(
 
 /// The clusters of the installation, and then the other members.
 fn names<'a>(installation: &'a Installation, standing: &'a Standing) -> Vec<&'a str> {
-    let members = standing.members.as_deref().unwrap_or_default();
-    let unreadable = installation.unreadable.iter().map(|problem| &problem.cluster).filter(|it| members.contains(it));
+    let is_member = |name: &&String| standing.members.as_ref().is_some_and(|members| members.contains(*name));
+    let unreadable = installation.unreadable.iter().map(|problem| &problem.cluster).filter(is_member);
+    let members = standing.members.iter().flatten();
     let all = installation.clusters.iter().map(|cluster| &cluster.name).chain(unreadable).chain(members);
 
     let mut listed = BTreeSet::new();

@@ -150,42 +150,59 @@ fn add(observed: &mut Observed, rows: &[ClusterRow]) {
     }
 }
 
-/// Collects what all clusters say about one of them, and has its state decided.
-pub(in crate::commands) fn evaluate(
-    cluster: &str,
-    has_valid_lease: bool,
-    observations: &Observations,
-) -> ClusterReachability {
-    let own = observations.get(cluster);
-    let mut evidence = Evidence {
-        has_valid_lease,
-        is_heard: own.is_some_and(|own| own.has_summary || own.has_answered()),
-        has_running_gateway: own.and_then(|own| own.has_running_gateway),
-        ..Evidence::default()
-    };
+/// The observations by the cluster that they are about, so that judging all members does not compare all pairs.
+pub(in crate::commands) struct Testimony<'a> {
+    observations: &'a Observations,
+    /// Who says anything about each cluster.
+    observers: BTreeMap<&'a str, BTreeSet<&'a String>>,
+}
 
-    let mut unreachable_from = Vec::new();
-    let mut not_accepted_by = Vec::new();
-    for (from, observed) in observations {
-        not_accepted_by.extend(observed.not_accepted.contains(cluster).then(|| from.clone()));
-        match observed.reachable.get(cluster) {
-            Some(true) => {
-                evidence.is_reached = Some(true);
-                evidence.is_heard |= observed.is_first_hand();
+impl<'a> Testimony<'a> {
+    pub(in crate::commands) fn of(observations: &'a Observations) -> Self {
+        let mut observers = BTreeMap::<_, BTreeSet<_>>::new();
+        for (from, observed) in observations {
+            for subject in observed.reachable.keys().chain(&observed.not_accepted).chain(&observed.revoked) {
+                observers.entry(subject.as_str()).or_default().insert(from);
             }
-            // A member that the cluster does not trust is not meant to reach it.
-            Some(false) if !observed.is_first_hand() && own.is_some_and(|own| own.distrusts(from)) => {}
-            Some(false) => {
-                evidence.is_reached.get_or_insert(false);
-                unreachable_from.push(from.clone());
-            }
-            None => {}
         }
+        Self { observations, observers }
     }
 
-    let revoked_by = revoked_by(cluster, observations);
-    evidence.is_distrusted = !revoked_by.is_empty() || !not_accepted_by.is_empty();
-    ClusterReachability { state: member_state(&evidence), unreachable_from, revoked_by, not_accepted_by }
+    /// Collects what all clusters say about one of them, and has its state decided.
+    pub(in crate::commands) fn evaluate(&self, cluster: &str, has_valid_lease: bool) -> ClusterReachability {
+        let own = self.observations.get(cluster);
+        let mut evidence = Evidence {
+            has_valid_lease,
+            is_heard: own.is_some_and(|own| own.has_summary || own.has_answered()),
+            has_running_gateway: own.and_then(|own| own.has_running_gateway),
+            ..Evidence::default()
+        };
+
+        let mut unreachable_from = Vec::new();
+        let mut not_accepted_by = Vec::new();
+        let mut revoked_by = Vec::new();
+        for &from in self.observers.get(cluster).into_iter().flatten() {
+            let observed = &self.observations[from];
+            revoked_by.extend(observed.revoked.iter().any(|it| it == cluster).then(|| from.clone()));
+            not_accepted_by.extend(observed.not_accepted.contains(cluster).then(|| from.clone()));
+            match observed.reachable.get(cluster) {
+                Some(true) => {
+                    evidence.is_reached = Some(true);
+                    evidence.is_heard |= observed.is_first_hand();
+                }
+                // A member that the cluster does not trust is not meant to reach it.
+                Some(false) if !observed.is_first_hand() && own.is_some_and(|own| own.distrusts(from)) => {}
+                Some(false) => {
+                    evidence.is_reached.get_or_insert(false);
+                    unreachable_from.push(from.clone());
+                }
+                None => {}
+            }
+        }
+
+        evidence.is_distrusted = !revoked_by.is_empty() || !not_accepted_by.is_empty();
+        ClusterReachability { state: member_state(&evidence), unreachable_from, revoked_by, not_accepted_by }
+    }
 }
 
 /// The clusters that have revoked a cluster or a SPIFFE ID.
@@ -211,19 +228,19 @@ mod tests {
             .unwrap();
             add(observations.entry(from.to_owned()).or_default(), &answer);
         }
-        assert_eq!(evaluate("west", true, &observations).to_string(), "live (unreachable from north)");
-        assert_eq!(evaluate("west", false, &observations).to_string(), "stale (unreachable from north)");
+        assert_eq!(Testimony::of(&observations).evaluate("west", true).to_string(), "live (unreachable from north)");
+        assert_eq!(Testimony::of(&observations).evaluate("west", false).to_string(), "stale (unreachable from north)");
         observations.remove("east");
-        assert_eq!(evaluate("west", true, &observations).to_string(), "unreachable");
-        assert_eq!(evaluate("west", false, &observations).to_string(), "dead");
-        assert_eq!(evaluate("south", false, &observations).to_string(), "unknown");
+        assert_eq!(Testimony::of(&observations).evaluate("west", true).to_string(), "unreachable");
+        assert_eq!(Testimony::of(&observations).evaluate("west", false).to_string(), "dead");
+        assert_eq!(Testimony::of(&observations).evaluate("south", false).to_string(), "unknown");
     }
 
     /// The states of `cloud` and `site` with these summaries, if only the member `off` has no valid lease.
     fn states(mut observations: Observations, [of_cloud, of_site]: [Summary; 2], off: &str) -> [String; 2] {
         let summaries = [("cloud".to_owned(), of_cloud), ("site".to_owned(), of_site)].into();
         add_claims(&mut observations, &summaries, |name| name != off);
-        ["cloud", "site"].map(|name| evaluate(name, name != off, &observations).to_string())
+        ["cloud", "site"].map(|name| Testimony::of(&observations).evaluate(name, name != off).to_string())
     }
 
     fn missing(peer: &str) -> Summary {

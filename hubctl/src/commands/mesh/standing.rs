@@ -1,6 +1,8 @@
 //! Clusters that are cut off from the mesh although they run: revoked clusters, and clusters that the hub does not list.
 //! A restored hub can have both. Pure.
 
+use std::collections::BTreeSet;
+
 use super::reachability::{Observations, revoked_by};
 use crate::installation::Cluster;
 
@@ -8,7 +10,7 @@ use crate::installation::Cluster;
 #[derive(Debug)]
 pub(in crate::commands) struct Standing {
     /// The hub's members; `None` if the hub does not respond.
-    pub(in crate::commands) members: Option<Vec<String>>,
+    pub(in crate::commands) members: Option<BTreeSet<String>>,
     /// The clusters that consider themselves part of the hub's mesh.
     pub(in crate::commands) joined: Vec<String>,
     pub(in crate::commands) observations: Observations,
@@ -49,7 +51,7 @@ impl Standing {
     }
 
     fn is_member(&self, name: &str) -> Option<bool> {
-        self.members.as_ref().map(|members| members.iter().any(|member| member == name))
+        self.members.as_ref().map(|members| members.contains(name))
     }
 
     /// The revocation that stops traffic between two clusters, in both directions.
@@ -63,7 +65,7 @@ impl Standing {
 
 #[cfg(test)]
 mod tests {
-    use super::super::reachability::{Observed, evaluate};
+    use super::super::reachability::{Observed, Testimony};
     use super::*;
 
     #[test]
@@ -71,7 +73,7 @@ mod tests {
         let names = |names: &str| names.split(' ').map(str::to_owned).collect::<Vec<_>>();
         let of_east = Observed { revoked: names("west evicted"), ..Observed::default() };
         let mut standing = Standing {
-            members: Some(names("east west")),
+            members: Some(BTreeSet::from_iter(names("east west"))),
             joined: names("east west evicted late"),
             observations: [("east".to_owned(), of_east)].into(),
         };
@@ -83,7 +85,8 @@ mod tests {
         assert_eq!(["east", "of-another-mesh"].map(|name| standing.problem(name)), [None, None]);
         assert_eq!(standing.revocation_between("west", "east").unwrap(), "west is revoked by east");
         assert_eq!(standing.revocation_between("west", "late"), None);
-        let states = [true, false].map(|lease| evaluate("west", lease, &standing.observations).to_string());
+        let states =
+            [true, false].map(|lease| Testimony::of(&standing.observations).evaluate("west", lease).to_string());
         assert_eq!(states, ["revoked by east", "revoked by east; unknown"]);
         standing.members = None;
         assert_eq!(standing.problem("late"), None);

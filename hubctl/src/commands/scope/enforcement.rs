@@ -1,10 +1,12 @@
 //! Finds the members in which a scope may not be in effect.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use admin_api::agent::GetMembership;
 use api::hub::Cluster as Record;
 use futures_util::future::join_all;
+use mesh::CollectTree as _;
 use mesh::model::Scope;
 use serde::Serialize;
 
@@ -47,6 +49,41 @@ impl Gaps {
     }
 }
 
+/// The scopes of the members that are restricted, by name.
+pub(in crate::commands) struct Scopes<'a>(BTreeMap<&'a str, Scope>);
+
+impl<'a> Scopes<'a> {
+    pub(in crate::commands) fn of(records: &'a [Record]) -> Self {
+        Self(records.iter().filter_map(|it| Some((it.name.as_str(), it.restriction()?))).collect_tree())
+    }
+
+    pub(in crate::commands) fn get(&self, name: &str) -> Option<&Scope> {
+        self.0.get(name)
+    }
+
+    /// The members that are among the [`peers`] of any restricted member, without comparing all pairs.
+    pub(in crate::commands) fn enforcers<'r>(&self, records: &'r [Record]) -> Vec<&'r Record> {
+        let mut seeing_all = Vec::new();
+        let mut naming = BTreeMap::<&str, Vec<&str>>::new();
+        for (name, scope) in &self.0 {
+            match scope.peers.is_everything() {
+                true => seeing_all.push(*name),
+                false => scope.peers.entries().for_each(|peer| naming.entry(peer).or_default().push(name)),
+            }
+        }
+
+        let enforces = |member: &&Record| {
+            let name = member.name.as_str();
+            let mut seeing_it = seeing_all.iter().chain(naming.get(name).into_iter().flatten());
+            match self.get(name).map(|it| &it.peers).filter(|peers| !peers.is_everything()) {
+                None => seeing_it.any(|other| *other != name),
+                Some(own) => own.entries().any(|it| it != name && self.get(it).is_some_and(|it| it.peers.covers(name))),
+            }
+        };
+        records.iter().filter(enforces).collect()
+    }
+}
+
 /// The members that must enforce a scope. None must if it forbids nothing.
 pub(in crate::commands) fn peers<'a>(name: &str, scope: &Scope, records: &'a [Record]) -> Vec<&'a Record> {
     let sees =
@@ -86,7 +123,32 @@ pub(in crate::commands) fn some_of(names: &[String]) -> String {
 
 #[cfg(test)]
 mod tests {
+    use mesh::model::ScopeList;
+
     use super::*;
+
+    #[test]
+    fn the_enforcers_are_the_peers_of_all_restricted_members() {
+        let lists = [None, Some("*"), Some("a"), Some("b"), Some("a c"), Some("b c gone")];
+        let record = |name: &str, peers: Option<&str>| {
+            let scope = peers.map(|peers| Scope {
+                peers: ScopeList::new(peers.split(' ')).unwrap(),
+                may_export: ScopeList::new([]).unwrap(),
+                ..Scope::unrestricted()
+            });
+            Record { name: name.to_owned(), scope: scope.as_ref().map(Into::into), ..Record::default() }
+        };
+
+        for number in 0..lists.len().pow(3) {
+            let list = |place: u32| lists[number / lists.len().pow(place) % lists.len()];
+            let records = [record("a", list(0)), record("b", list(1)), record("c", list(2))];
+            let of_each = records.iter().filter_map(|it| Some(peers(&it.name, &it.restriction()?, &records)));
+            let expected = Vec::from_iter(of_each.flatten());
+
+            let found = Scopes::of(&records).enforcers(&records);
+            assert!(records.iter().all(|it| found.contains(&it) == expected.contains(&it)), "{records:?}");
+        }
+    }
 
     #[test]
     fn no_kind_of_gap_hides_another() {

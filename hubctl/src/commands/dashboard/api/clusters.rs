@@ -1,7 +1,7 @@
 //! The clusters of the mesh, and the pods that have a proxy.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use admin_api::live::Problem;
@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use super::marks::{self, Marks};
 use super::parts::part_within;
 use crate::commands::mesh::member_state::MemberState;
-use crate::commands::mesh::reachability::{self, Observations};
+use crate::commands::mesh::reachability::{self, Observations, Testimony};
 use crate::commands::mesh::{MemberRow, member_rows, read, summaries};
 use crate::context::Context;
 use crate::installation::Installation;
@@ -98,7 +98,9 @@ fn without_hub(
     let observed = observations.values().flat_map(|observed| observed.reachable.keys());
     let unreadable = installation.unreadable.iter().map(|problem| &problem.cluster);
     let names = observed.chain(unreadable).chain(earlier.keys()).chain(marks.keys());
-    let mut rows: Rows = names.map(|name| (name.clone(), without_lease(name, observations))).collect_tree();
+    let names: BTreeSet<_> = names.collect_tree();
+    let testimony = Testimony::of(observations);
+    let mut rows: Rows = names.into_iter().map(|name| (name.clone(), without_lease(name, &testimony))).collect_tree();
 
     for (name, row) in &mut rows {
         for field in LASTING_FIELDS {
@@ -120,8 +122,8 @@ fn without_hub(
 }
 
 /// Without its lease, a cluster's state is known only if no gateway reaches it.
-fn without_lease(name: &str, observations: &Observations) -> Value {
-    let reachability = reachability::evaluate(name, true, observations);
+fn without_lease(name: &str, testimony: &Testimony<'_>) -> Value {
+    let reachability = testimony.evaluate(name, true);
     let is_unreachable = reachability.state == MemberState::Unreachable;
 
     json!({
@@ -137,8 +139,9 @@ fn without_lease(name: &str, observations: &Observations) -> Value {
 fn add_queried(rows: &mut Rows, installation: &Installation, observations: &Observations) {
     rows.values_mut().for_each(|row| row["connected"] = false.into());
 
+    let testimony = Testimony::of(observations);
     for cluster in &installation.clusters {
-        let row = rows.entry(cluster.name.clone()).or_insert_with(|| without_lease(&cluster.name, observations));
+        let row = rows.entry(cluster.name.clone()).or_insert_with(|| without_lease(&cluster.name, &testimony));
         row["connected"] = true.into();
         if row["trustDomain"] == "" {
             row["trustDomain"] = json!(cluster.trust_domain);
