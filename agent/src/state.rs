@@ -125,6 +125,11 @@ pub(crate) fn read<T: DeserializeOwned>(path: &Path) -> Result<Option<T>, StateE
     read_bytes(path)?.map(|bytes| versioned::decode(&bytes).map_err(|error| unusable(path, error))).transpose()
 }
 
+/// The digest of a file's bytes, or of none if there is no file. Blocking.
+pub(crate) fn digest(path: &Path) -> Result<String, StateError> {
+    Ok(identity::root_hash(&read_bytes(path)?.unwrap_or_default()))
+}
+
 fn read_bytes(path: &Path) -> Result<Option<Vec<u8>>, StateError> {
     match std::fs::read(path) {
         Ok(bytes) => Ok(Some(bytes)),
@@ -167,14 +172,16 @@ pub(crate) fn write_or_reload<T: Serialize + DeserializeOwned>(path: &Path, valu
 
 /// Removes a file, if there is one, from a directory without a replica. Blocking.
 pub(crate) fn remove_local(path: &Path) -> Result<(), StateError> {
-    failures::record(path, None);
-    match std::fs::remove_file(path) {
-        Err(source) if source.kind() != std::io::ErrorKind::NotFound => {
-            let source = identity::files::FileError { action: "remove", path: path.to_owned(), source };
-            Err(StateError::Write { path: path.to_owned(), source })
-        }
-        _ => Ok(()),
-    }
+    // Without the sync, the file could return after a power loss.
+    let removed =
+        std::fs::remove_file(path).and_then(|()| path.parent().map_or(Ok(()), identity::files::sync_directory));
+    let failure = removed.err().filter(|error| error.kind() != std::io::ErrorKind::NotFound).map(|source| {
+        let source = identity::files::FileError { action: "remove", path: path.to_owned(), source };
+        StateError::Write { path: path.to_owned(), source }
+    });
+
+    failures::record(path, failure.as_ref().map(|error| telemetry::with_causes(error)));
+    failure.map_or(Ok(()), Err)
 }
 
 pub(crate) fn damaged(path: &Path, why: &dyn std::fmt::Display) -> StateError {

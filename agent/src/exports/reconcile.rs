@@ -22,7 +22,7 @@ use super::pod_range::RangeClaim;
 use super::quota::{self, Reasons};
 use super::refused::RefusedExports;
 use super::saver::Saver;
-use super::signed_exports::{SignedExports, SignedExportsError};
+use super::signed_exports::{CatchUp, SignedExports, SignedExportsError};
 use super::{ExportedConfigs, relay_request};
 use crate::facts::HubMirror;
 use crate::hub::{BACKOFF, wait_for_retry};
@@ -58,6 +58,7 @@ pub(crate) struct Exporter {
 struct Progress {
     planner: Planner,
     saver: Saver,
+    catch_up: CatchUp,
     outbox: Outbox,
     usage: HubUsage,
     /// The cluster's quota, as the hub last stated it.
@@ -74,6 +75,7 @@ impl Exporter {
         let mut progress = Progress {
             planner: Planner::new(self.cluster.clone(), self.group_labels.clone()),
             saver: Saver::default(),
+            catch_up: CatchUp::default(),
             outbox: Outbox::default(),
             usage: HubUsage::default(),
             quota: None,
@@ -89,10 +91,11 @@ impl Exporter {
 
         loop {
             tokio::select! {
-                () = shutdown.cancelled() => return,
+                () = shutdown.cancelled() => break,
+                () = telemetry::until(progress.catch_up.due()) => {}
                 _ = timer.tick(), if !is_settled => {}
-                changed = self.content.changed() => if changed.is_err() { return },
-                changed = self.mirror.changed() => if changed.is_err() { return },
+                changed = self.content.changed() => if changed.is_err() { break },
+                changed = self.mirror.changed() => if changed.is_err() { break },
                 Ok(()) = self.authority.changed() => {}
                 Ok(()) = self.client.changed() => {}
                 Ok(()) = self.own.changed() => {}
@@ -101,7 +104,7 @@ impl Exporter {
                 () = self.leadership.changed() => {}
             }
 
-            let Some(outcome) = shutdown.run_until_cancelled(Box::pin(self.round(&mut progress))).await else { return };
+            let Some(outcome) = shutdown.run_until_cancelled(Box::pin(self.round(&mut progress))).await else { break };
 
             self.metrics.refused_exports(self.signed_exports.borrow().refused.reasons.len());
             is_settled = matches!(outcome, Ok(true)) && !self.signed_exports.borrow().is_unstored;
@@ -113,6 +116,18 @@ impl Exporter {
                 }
             }
         }
+
+        self.flush(&mut progress).await;
+    }
+
+    /// Leaves the changes in the main file, where 0.6.0 finds them.
+    async fn flush(&self, progress: &mut Progress) {
+        if progress.catch_up.due().is_some() && self.leadership.leads() {
+            let mut signed = SignedExports::clone(&self.signed_exports.borrow());
+            progress.catch_up.force(&mut signed);
+            // The updates still have everything.
+            let _failed = progress.saver.save(signed).await;
+        }
     }
 
     /// Signs and writes what differs. Returns whether nothing is left to do.
@@ -122,6 +137,7 @@ impl Exporter {
         let leads = self.leadership.leads();
         self.reload().await?;
         if !leads {
+            progress.catch_up = CatchUp::Unknown;
             return Ok(true);
         }
 
@@ -200,6 +216,7 @@ impl Exporter {
             signed.renew_all(ca, now_ms())?;
         }
         signed.raise_floor_if_due(ca, round.mirror.as_deref(), now_ms())?;
+        progress.catch_up.follow(&self.signed_exports.borrow(), &mut signed, Instant::now().into_std());
 
         if signed.is_unstored || signed != **self.signed_exports.borrow() {
             self.signed_exports.send_replace(Arc::new(progress.saver.save(signed).await?));

@@ -1,5 +1,6 @@
 //! The signed exports of this cluster: the serial counter and the last signed facts, on disk.
 
+mod catch_up;
 mod main_file;
 mod store;
 
@@ -21,6 +22,7 @@ use crate::facts::HubMirror;
 use crate::imports::{FactKind, signed_parts};
 use crate::outdated::Outdated;
 use crate::state::StateError;
+pub(super) use catch_up::CatchUp;
 use main_file::MainFile;
 
 /// Number of withdrawals after which the export floor rises. If the cluster has more exports than this, their number

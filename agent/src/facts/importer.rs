@@ -105,6 +105,7 @@ impl Importer {
                 }
                 led = leads;
             }
+
             has_changed |= self.import(&mut versions, &mut imported, &policy, leads).await;
             if is_new_leader {
                 // What its predecessor has not stored has waited already.
@@ -112,6 +113,7 @@ impl Importer {
             } else if leads {
                 writer.start_if_due(&versions, Instant::now());
             }
+
             if has_changed || versions.is_behind() {
                 self.publish(versions.in_effect(Instant::now()));
             }

@@ -14,31 +14,46 @@ use crate::state::{self, StateError};
 #[derive(Debug, Clone, Default)]
 pub(crate) struct StoredFiles {
     pub(super) main: Arc<RemoteFacts>,
+    /// The digest of `imports.json`; `None` until it is needed.
+    digest: Option<String>,
     updates: Updates,
 }
 
 impl StoredFiles {
     /// Files that have these facts, and no updates.
     pub(super) fn with_main(main: Arc<RemoteFacts>) -> Self {
-        Self { main, updates: Updates::default() }
+        Self { main, digest: None, updates: Updates::default() }
     }
 
-    pub(super) fn load(data_dir: &Path) -> Result<Self, StateError> {
-        Self::with_main(Arc::new(load_main_files(data_dir)?)).reload_updates(data_dir)
+    /// Reads all files again.
+    pub(super) fn reload(self, data_dir: &Path) -> Result<Self, StateError> {
+        Self { main: Arc::new(load_main_files(data_dir)?), digest: None, ..self }.reload_updates(data_dir)
     }
 
-    pub(super) fn reload_updates(self, data_dir: &Path) -> Result<Self, StateError> {
-        Ok(Self { updates: state::read(&updates_path(data_dir))?.unwrap_or_default(), ..self })
+    pub(super) fn reload_updates(mut self, data_dir: &Path) -> Result<Self, StateError> {
+        let digest = self.digest(data_dir)?;
+        let stored: Updates = state::read(&updates_path(data_dir))?.unwrap_or_default();
+
+        // A follower can get the leader's next updates before the main file that they follow.
+        let is_early = stored.follows != digest && self.updates.follows == digest;
+        Ok(if is_early { self } else { Self { updates: stored, ..self } })
+    }
+
+    fn digest(&mut self, data_dir: &Path) -> Result<String, StateError> {
+        let digest = self.digest.take().map_or_else(|| state::digest(&imports_path(data_dir)), Ok)?;
+        Ok(self.digest.insert(digest).clone())
     }
 
     /// The facts of all files together.
     pub(super) fn facts(&self, data_dir: &Path) -> Result<RemoteFacts, StateError> {
-        self.updates.apply(&self.main).map_err(|why| state::damaged(&updates_path(data_dir), &why))
+        let facts = self.updates.apply(&self.main, self.digest.as_deref().unwrap_or_default());
+        facts.map_err(|why| state::damaged(&updates_path(data_dir), &why))
     }
 
     /// Stores facts as updates if that is possible, and otherwise in the main files.
-    pub(crate) fn save_changes(self, data_dir: &Path, facts: Arc<RemoteFacts>) -> Result<Self, StateError> {
-        let Some(updates) = self.updates.followed_by(&self.main, &facts) else {
+    pub(crate) fn save_changes(mut self, data_dir: &Path, facts: Arc<RemoteFacts>) -> Result<Self, StateError> {
+        let digest = self.digest(data_dir)?;
+        let Some(updates) = self.updates.followed_by(&self.main, &digest, &facts) else {
             return Self::save_whole(Some(self), data_dir, facts);
         };
 
@@ -56,8 +71,9 @@ impl StoredFiles {
     ) -> Result<Self, StateError> {
         save(data_dir, before.as_ref().map(|it| &*it.main), &facts)?;
 
-        let after = Self::with_main(facts);
-        if before.is_none_or(|before| before.updates != after.updates) {
+        let mut after = Self::with_main(facts);
+        after.updates = Updates::none_after(after.digest(data_dir)?);
+        if before.is_none_or(|before| !before.updates.is_empty()) {
             state::write(&updates_path(data_dir), &after.updates)?;
         }
         Ok(after)
@@ -66,7 +82,7 @@ impl StoredFiles {
 
 /// The facts that were accepted when the agent last ran.
 pub(crate) fn load(data_dir: &Path) -> Result<RemoteFacts, StateError> {
-    StoredFiles::load(data_dir)?.facts(data_dir)
+    StoredFiles::default().reload(data_dir)?.facts(data_dir)
 }
 
 pub(super) fn imports_path(data_dir: &Path) -> PathBuf {

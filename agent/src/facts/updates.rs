@@ -21,17 +21,14 @@ use crate::state::updates::{UPDATES_MAX, Update, is_worthwhile};
 /// The exports and addresses that have changed since the main files were written.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Updates {
+    /// The digest of the `imports.json` that the exports follow. They do not count for any other.
+    pub(super) follows: String,
     members: BTreeMap<ClusterName, MemberUpdates>,
     /// The addresses of new services.
     addresses: BTreeMap<ServiceName, Vec<IpAddr>>,
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-struct MemberUpdates {
-    /// The [`digest`] of the member. The updates do not count for one with another CA or a higher floor.
-    digest: String,
-    exports: BTreeMap<ServiceName, Update<Version, StoredExport>>,
-}
+type MemberUpdates = BTreeMap<ServiceName, Update<Version, StoredExport>>;
 
 /// A withdrawal has the serial of the export that it follows.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -48,9 +45,18 @@ enum StoredExport {
 }
 
 impl Updates {
+    /// No updates for the `imports.json` with this digest.
+    pub(super) fn none_after(follows: String) -> Self {
+        Self { follows, ..Self::default() }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.members.is_empty() && self.addresses.is_empty()
+    }
+
     /// The updates that lead from the main files to `facts`; `None` if it is better or necessary to write those files.
     /// Counts of pods and the times of unused addresses wait for that.
-    pub(super) fn followed_by(&self, main: &RemoteFacts, facts: &RemoteFacts) -> Option<Self> {
+    pub(super) fn followed_by(&self, main: &RemoteFacts, digest: &str, facts: &RemoteFacts) -> Option<Self> {
         if !differ_in_services_only(main, facts) {
             return None;
         }
@@ -59,24 +65,23 @@ impl Updates {
         for ((cluster, old), new) in main.accepted.members.iter().zip(facts.accepted.members.values()) {
             let exports = export_updates(old, new, self.members.get(cluster))?;
             if !exports.is_empty() {
-                members.insert(cluster.clone(), MemberUpdates { digest: digest(old), exports });
+                members.insert(cluster.clone(), exports);
             }
         }
         let addresses = new_addresses(&main.hub_facts.addresses, &facts.hub_facts.addresses)?;
 
-        let updated = members.values().map(|it| it.exports.len()).sum::<usize>().max(addresses.len());
+        let updated = members.values().map(BTreeMap::len).sum::<usize>().max(addresses.len());
         let fits = (1..=UPDATES_MAX).contains(&updated) && is_worthwhile(updated, facts.count());
-        fits.then_some(Self { members, addresses })
+        fits.then_some(Self { follows: digest.to_owned(), members, addresses })
     }
 
     /// The facts of the main files, with the updates that still count. It fails if one is damaged.
-    pub(super) fn apply(&self, main: &RemoteFacts) -> Result<RemoteFacts, String> {
+    pub(super) fn apply(&self, main: &RemoteFacts, digest: &str) -> Result<RemoteFacts, String> {
         let mut facts = main.clone();
-        for (cluster, updates) in &self.members {
-            let member = facts.accepted.members.get_mut(cluster).filter(|member| digest(member) == updates.digest);
-            let Some(member) = member.map(Arc::make_mut) else { continue };
+        for (cluster, updates) in self.members.iter().filter(|_| self.follows == digest) {
+            let Some(member) = facts.accepted.members.get_mut(cluster).map(Arc::make_mut) else { continue };
 
-            for (name, update) in &updates.exports {
+            for (name, update) in updates {
                 let fact = match update.on_top_of(version(member, name).as_ref()) {
                     Some(StoredExport::Present(stored)) => Arc::new(store::fact(stored.clone())?),
                     Some(StoredExport::Withdrawn(serial)) => AcceptedFact::withdrawn(*serial),
@@ -118,17 +123,13 @@ fn differ_in_services_only(old: &RemoteFacts, new: &RemoteFacts) -> bool {
 }
 
 /// `None` if there are too many, or if an export was forgotten.
-fn export_updates(
-    old: &AcceptedMember,
-    new: &AcceptedMember,
-    stored: Option<&MemberUpdates>,
-) -> Option<BTreeMap<ServiceName, Update<Version, StoredExport>>> {
+fn export_updates(old: &AcceptedMember, new: &AcceptedMember, stored: Option<&MemberUpdates>) -> Option<MemberUpdates> {
     let mut updates = BTreeMap::new();
     for name in changed_shared_keys(&old.exports, &new.exports) {
         let fact = new.exports.get(name)?;
 
         // An export that is among the updates stays there, so that its stored serial never goes back.
-        let is_updated = stored.is_some_and(|stored| stored.exports.contains_key(name));
+        let is_updated = stored.is_some_and(|stored| stored.contains_key(name));
         if !is_updated && old.exports.get(name).is_some_and(|before| has_only_new_counts(before, fact)) {
             continue;
         }
@@ -158,10 +159,4 @@ fn new_addresses(old: &Addresses, new: &Addresses) -> Option<BTreeMap<ServiceNam
 
 fn version(member: &AcceptedMember, name: &ServiceName) -> Option<Version> {
     member.exports.get(name).map(|fact| Version { serial: fact.value.serial, present: fact.present })
-}
-
-/// The hash of a member's bundle and gateways.
-fn digest(member: &AcceptedMember) -> String {
-    let gateways = member.gateways.as_ref().map_or(&[][..], |fact| &fact.signed.payload);
-    identity::root_hash(&[&member.bundle.signed.payload, gateways].concat())
 }

@@ -1,7 +1,7 @@
 //! Stores facts beside the importer's loop, so that a store that hangs delays no removal.
 //!
-//! **Guarantee:** a change is stored at once, unless it changes only counts of pods. The main files have it after
-//! [`Versions::write_delay`], and at shutdown.
+//! **Guarantee:** a change is stored at once, unless it changes only counts of pods or the times of unused addresses. The
+//! main files have it after [`Versions::write_delay`], and at shutdown.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -139,7 +139,7 @@ impl Writer {
         let load = move || {
             let files = match (news, known) {
                 (News::Updates, Some(known)) => known.reload_updates(&data_dir)?,
-                _ => StoredFiles::load(&data_dir)?,
+                (_, known) => known.unwrap_or_default().reload(&data_dir)?,
             };
             Ok::<_, StateError>((files.facts(&data_dir)?, files))
         };

@@ -19,6 +19,12 @@ pub(crate) enum MainFile {
 impl MainFile {
     pub(super) const CURRENT: Self = Self::CurrentExcept(BTreeMap::new());
 
+    /// The exports that only the updates have. None if the main file is written anyway.
+    pub(super) fn updated(&self) -> impl Iterator<Item = &ServiceName> {
+        let updated = if let Self::CurrentExcept(updated) = self { Some(updated) } else { None };
+        updated.into_iter().flat_map(BTreeMap::keys)
+    }
+
     /// Notes that an export is added, replaced or withdrawn.
     pub(super) fn note_export(&mut self, name: &ServiceName, before: Option<&Export>, after: Option<&Export>) {
         if !is_update(before, after) {

@@ -1,7 +1,7 @@
 //! The signed exports on disk: `exports.json`, and a small file with what was signed or withdrawn since.
 //!
 //! **Guarantee:** the two files together have all that was saved. The main file alone, which is all that 0.6.0 reads, has
-//! the gateways, the revocations and every global address. For the rest, 0.6.0 has the cluster's objects and the hub.
+//! the gateways, the revocations and every global address at once, and [the rest](super::catch_up) later.
 
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;

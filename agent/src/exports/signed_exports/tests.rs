@@ -175,3 +175,35 @@ fn an_agent_that_reads_only_the_main_file_gets_the_rest_from_the_hub() {
     downgraded.adopt_from_hub(&ca, &hub, &Outdated::All);
     assert_eq!(downgraded, signed);
 }
+
+#[test]
+fn the_main_file_catches_up_with_every_change_but_new_counts() {
+    let directory = tempfile::tempdir().unwrap();
+    let ca = ClusterCa::create(&directory.path().join("ca"), &"east.demo".parse().unwrap()).unwrap();
+    let path = directory.path().join("exports.json");
+    let mut signed = SignedExports::load(&path, "east".parse().unwrap()).unwrap();
+    signed.set_gateways(&ca, &[], &Connectivity::default(), Vec::new(), 0).unwrap();
+    signed = signed.save_or_reload().unwrap();
+
+    let mut catch_up = CatchUp::default();
+    let mut change = |changes, now| {
+        let before = signed.clone();
+        signed.apply_changes(&ca, changes, 0).unwrap();
+        catch_up.follow(&before, &mut signed, now);
+        if signed != before {
+            signed = signed.clone().save_or_reload().unwrap();
+        }
+        catch_up.due()
+    };
+    let is_in_main_file = || std::fs::read_to_string(&path).unwrap().contains("default/web");
+    let start = std::time::Instant::now();
+
+    let due = change(vec![export("web")], start).expect("a new export");
+    assert!(change(Vec::new(), start) == Some(due) && !is_in_main_file());
+    assert!(change(Vec::new(), due).is_none() && is_in_main_file());
+
+    assert_eq!(change(vec![export("web")], due), None, "only its serial differs");
+
+    let due = change(vec![ExportChange::Withdraw("default/web".parse().unwrap())], due).expect("a withdrawal");
+    assert!(change(Vec::new(), due).is_none() && !is_in_main_file());
+}

@@ -77,6 +77,33 @@ fn an_update_does_not_undo_what_an_earlier_release_has_stored_since() {
 }
 
 #[test]
+fn an_export_that_an_earlier_release_never_saw_does_not_return() {
+    let mut store = Store::new();
+    store.change(vec![store.west.export(1)]);
+
+    store.constant.pop();
+    let without = store.change_in_earlier_release(Vec::new());
+    assert!(load(store.directory.path()).unwrap().configures_like(&without));
+}
+
+#[test]
+fn a_follower_keeps_a_withdrawal_if_the_emptied_updates_arrive_before_the_main_file() {
+    let mut store = Store::new();
+    store.constant.pop();
+    assert!(!store.change(Vec::new()));
+    let directory = store.directory.path();
+    let follower = StoredFiles::default().reload(directory).unwrap();
+
+    let earlier = std::fs::read(imports_path(directory)).unwrap();
+    StoredFiles::save_whole(Some(store.files.clone()), directory, Arc::clone(&store.facts)).unwrap();
+    std::fs::write(imports_path(directory), earlier).unwrap();
+
+    for reloaded in [follower.clone().reload_updates(directory), follower.reload(directory)] {
+        assert!(reloaded.unwrap().facts(directory).unwrap().configures_like(&store.facts));
+    }
+}
+
+#[test]
 fn an_update_does_not_count_for_a_member_with_another_ca() {
     let mut store = Store::new();
     store.change(vec![store.west.export(1)]);

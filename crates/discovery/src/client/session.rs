@@ -95,6 +95,7 @@ impl ExportedState {
                         })
                     }),
                     Kind::Address => !is_in_both(name),
+                    // Without the entry, the DNS shim only passes the name on, as it did before.
                     Kind::HostEntry => is_new(name),
                     _ => false,
                 })
