@@ -49,6 +49,8 @@ use crate::trust::{CertificateService, CredentialService, NodeTrust};
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(3);
 /// The largest message from a client: a transaction.
 const CLIENT_MESSAGE_MAX: usize = 8 * 1024 * 1024;
+/// The largest renewal on a stream, which keeps it. It names each member that the agent's gateways reach.
+const RENEWAL_MAX: usize = 1024 * 1024;
 /// The largest message on the join listener.
 const ANONYMOUS_MESSAGE_MAX: usize = 256 * 1024;
 /// The largest message to a client: a snapshot of what it sees.
@@ -187,7 +189,7 @@ async fn serve_listeners(
             require_role(node, trust, |role| matches!(role, Role::Operator | Role::Agent(_))),
         ))
         .add_service(InterceptedService::new(
-            HubRenewalsServer::new(renewals).max_decoding_message_size(CLIENT_MESSAGE_MAX),
+            HubRenewalsServer::new(renewals).max_decoding_message_size(RENEWAL_MAX),
             require_role(node, trust, |role| matches!(role, Role::Agent(_))),
         ))
         .add_service(InterceptedService::new(

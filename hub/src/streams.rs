@@ -2,6 +2,7 @@
 //! authorizes it.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use api::hub as pb;
 use api::hub::hub_certificates_server::HubCertificates as _;
@@ -10,12 +11,17 @@ use api::hub::hub_reports_server::HubReports;
 use api::hub::hub_server::Hub as _;
 use futures_util::stream::try_unfold;
 use hub_client::Previous;
+use tokio::time::{Instant, sleep_until};
 use tokio_util::sync::CancellationToken;
 use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status, Streaming};
 
 use crate::api::HubService;
 use crate::trust::CertificateService;
+
+/// The least time between a request and its repetition. An empty message costs its sender nothing, but the node as much as
+/// the request that it stands for.
+const REPEAT_INTERVAL: Duration = Duration::from_millis(100);
 
 type Answered<T> = Result<Response<T>, Status>;
 
@@ -58,6 +64,7 @@ struct Exchange<Q, A> {
     requests: Request<Streaming<Q>>,
     draining: CancellationToken,
     last_request: Previous<Q>,
+    may_repeat_at: Instant,
     last_answer: Previous<A>,
 }
 
@@ -72,7 +79,13 @@ where
     A: Clone + Default + PartialEq + Send + 'static,
     F: Future<Output = Answered<A>> + Send + 'static,
 {
-    let exchange = Exchange { requests, draining, last_request: Previous::default(), last_answer: Previous::default() };
+    let exchange = Exchange {
+        requests,
+        draining,
+        last_request: Previous::default(),
+        may_repeat_at: Instant::now(),
+        last_answer: Previous::default(),
+    };
     let answers = try_unfold(exchange, move |mut exchange| {
         let call = call.clone();
         async move {
@@ -89,6 +102,11 @@ impl<Q: Clone + Default + PartialEq, A> Exchange<Q, A> {
     async fn next_request(&mut self) -> Result<Option<Request<Q>>, Status> {
         let received = self.draining.run_until_cancelled(self.requests.get_mut().message()).await;
         let Some(received) = received.transpose()?.flatten() else { return Ok(None) };
+
+        if received == Q::default() && Instant::now() < self.may_repeat_at {
+            sleep_until(self.may_repeat_at).await;
+        }
+        self.may_repeat_at = Instant::now() + REPEAT_INTERVAL;
 
         let message = self.last_request.restore(received);
         Ok(Some(Request::from_parts(self.requests.metadata().clone(), self.requests.extensions().clone(), message)))

@@ -60,6 +60,19 @@ async fn an_unchanged_renewal_is_empty_in_both_directions_and_is_authorized_agai
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn empty_messages_cannot_keep_a_node_busy() {
+    let hub = one_node().await;
+    let mut renewals = Renewals::open(&hub, &hub.join("east").await).await;
+
+    let began = std::time::Instant::now();
+    renewals.ask(renewal()).await.unwrap();
+    for _ in 0..10 {
+        renewals.ask(Default::default()).await.unwrap();
+    }
+    assert!(began.elapsed().as_secs() >= 1, "{:?}", began.elapsed());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_stopping_node_ends_its_streams_and_the_client_opens_others() {
     let mut hub = one_node().await;
     let east = hub.join("east").await;
