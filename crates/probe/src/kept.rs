@@ -13,12 +13,16 @@ use hyper::client::conn::http1::{SendRequest, handshake};
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
 use tokio::net::TcpStream;
+use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, sleep};
 
 /// Maximum size of a response, in bytes.
 pub(crate) const BODY_MAX: usize = 64 * 1024 * 1024;
 /// An unused connection is closed after one to two times this. An admin listener would count it as a slow client after 5 s.
 const IDLE_TIME: Duration = Duration::from_secs(1);
+
+/// One permit for each unused connection of the process, which may have as few as 256 descriptors.
+static IDLE_CONNECTIONS: Semaphore = Semaphore::const_new(96);
 
 type Sender = SendRequest<Full<Bytes>>;
 
@@ -33,6 +37,7 @@ pub struct KeptConnections {
 struct Idle {
     sender: Sender,
     since: Instant,
+    _permit: SemaphorePermit<'static>,
 }
 
 /// Why a request has no complete response.
@@ -58,8 +63,8 @@ impl KeptConnections {
 
     /// Sends a request that may be sent twice: the listener may close a kept connection just as it is used again.
     pub(crate) async fn send(&self, request: Request<Full<Bytes>>) -> Result<Response<Bytes>, SendError> {
-        let kept = self.idle.lock().pop();
-        if let Some(Idle { mut sender, .. }) = kept
+        let kept = self.idle.lock().pop().map(|it| it.sender);
+        if let Some(mut sender) = kept
             && sender.ready().await.is_ok()
             && let Ok(response) = sender.send_request(request.clone()).await
         {
@@ -81,12 +86,14 @@ impl KeptConnections {
         Ok(sender)
     }
 
-    /// Reads the body, and keeps the connection.
+    /// Reads the body, and keeps the connection if there is room.
     async fn finish(&self, sender: Sender, response: Response<Incoming>) -> Result<Response<Bytes>, SendError> {
         let (head, body) = response.into_parts();
         let body = Limited::new(body, BODY_MAX).collect().await.map_err(SendError::Truncated)?;
 
-        self.idle.lock().push(Idle { sender, since: Instant::now() });
+        if let Ok(permit) = IDLE_CONNECTIONS.try_acquire() {
+            self.idle.lock().push(Idle { sender, since: Instant::now(), _permit: permit });
+        }
         Ok(Response::from_parts(head, body.to_bytes()))
     }
 }

@@ -1,9 +1,10 @@
 //! The imports that should work: what the agents export and import, and what a fleet's directories declare.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
 
-use admin_api::agent::{Export, Exports, GetExports, GetImports, GetSource, Imports};
+use admin_api::agent::{Export, Exports, GetExports, GetImports, GetSource, Imports, LocalService};
 use anyhow::Result;
 use futures_util::future::join_all;
 use mesh::model::Protocol;
@@ -76,11 +77,10 @@ fn agent<'a>(facts: &'a AgentFacts<'_>) -> imports::Agent<'a> {
 /// What a directory exports now. Parsing it takes long, so the agent's list serves if it was made from the same files.
 /// `None` if a file is invalid: only the agent knows its last valid content.
 async fn offers(facts: &AgentFacts<'_>, directory: &Path) -> Option<Vec<Offer>> {
-    // An agent that is starting lists nothing.
     if let Ok(Exports { exports, .. }) = &facts.exports
-        && !exports.is_empty()
         && let Ok(source) = facts.cluster.agent.get_document(&GetSource, REQUEST_TIMEOUT).await
         && source.in_force == manifests::digests(directory)
+        && lists_all(exports, &source.services)
         && let Some(offers) = exports.iter().map(Offer::of_signed).collect()
     {
         return Some(offers);
@@ -96,6 +96,13 @@ async fn offers(facts: &AgentFacts<'_>, directory: &Path) -> Option<Vec<Offer>> 
         })
     });
     declared.found.is_empty().then(|| offers.collect())
+}
+
+/// Whether the agent has signed exactly the exports that it has compiled. It lists none that wait for the hub or a quota, and
+/// nothing while it starts.
+fn lists_all(listed: &[Export], compiled: &[LocalService]) -> bool {
+    let declared = BTreeSet::from_iter(compiled.iter().filter(|it| it.exported).map(|it| &it.service));
+    !listed.is_empty() && declared == listed.iter().map(|it| &it.service).collect()
 }
 
 impl Offer {
@@ -119,5 +126,21 @@ impl Offer {
             to: to.to_owned(),
             ports: self.ports.clone(),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_list_without_a_declared_export_is_not_used() {
+        let service = |name: &str, exported| LocalService { service: name.to_owned(), exported, ..Default::default() };
+        let listed = [Export { service: "default/a".to_owned(), content: None, conditions: Vec::new() }];
+
+        assert!(lists_all(&listed, &[service("default/a", true), service("default/b", false)]));
+        assert!(!lists_all(&listed, &[service("default/a", true), service("default/b", true)]));
+        assert!(!lists_all(&listed, &[service("default/a", false)]));
+        assert!(!lists_all(&[], &[]));
     }
 }
