@@ -60,10 +60,10 @@ pub(crate) fn poll_may_read(cx: &Context<'_>) -> Poll<()> {
 #[cold]
 fn pass_gate(cx: &Context<'_>) -> Poll<()> {
     spend_allowance(GROWTH_PER_READ);
-    let mut readers = paused_readers();
-    if GATE.load(Ordering::Relaxed) & PAUSED == 0 {
-        return Poll::Ready(());
-    }
+
+    // The pause may end before the lock is taken.
+    let is_paused = || GATE.load(Ordering::Relaxed) & PAUSED != 0;
+    let Some(mut readers) = is_paused().then(paused_readers).filter(|_| is_paused()) else { return Poll::Ready(()) };
     readers.push(cx.waker().clone());
     Poll::Pending
 }
