@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
 # Builds the image with all binaries: deploy/image.sh TAG [DIRECTORY | --optimised]
 #
-# --optimised first builds the binaries with deploy/build.sh, as they are published.
-# DIRECTORY contains the binaries that cargo built, target/release by default. Debug information stays out of the image.
+# --optimised, the default, first builds the binaries with deploy/build.sh, as they are published.
+# DIRECTORY contains binaries that cargo has built, such as target/release. Debug information stays out of the image.
 # BASE overrides the Dockerfile's base image, for example on a machine that cannot pull images.
 # ARCHITECTURE, amd64 or arm64, is that of the binaries if it is not this machine's. Docker then needs QEMU to install
 # packages into the base, unless BASE_IS_COMPLETE says that the base has them.
 set -euo pipefail
 tag=${1:?"usage: deploy/image.sh TAG [DIRECTORY | --optimised]"}
 here=$(cd "$(dirname "$0")" && pwd)
-built=${2:-${CARGO_TARGET_DIR:-$here/../target}/release}
+built=${2:---optimised}
 
 case ${ARCHITECTURE:-} in
   '') strip='strip' ;;
@@ -18,13 +18,20 @@ case ${ARCHITECTURE:-} in
   *) printf 'error: unknown ARCHITECTURE %s\nhint: use amd64 or arm64\n' "$ARCHITECTURE" >&2 && exit 1 ;;
 esac
 
-if [[ $tag == -* || ($built == -* && $built != --optimised) ]]; then
+if [[ $# -gt 2 || $tag == -* || ($built == -* && $built != --optimised) ]]; then
   printf 'error: invalid arguments: %s\nhint: deploy/image.sh TAG [DIRECTORY | --optimised]\n' "$*" >&2
   exit 2
 fi
 if [ "$built" = --optimised ]; then
-  # The build is long, so Docker must not turn out to be missing after it.
-  docker version >/dev/null
+  # The build is long, so nothing must turn out to be wrong after it.
+  if [ -n "${ARCHITECTURE:-}" ]; then
+    printf 'error: deploy/build.sh builds only for this machine\nhint: pass the directory of the binaries for %s, or unset ARCHITECTURE\n' "$ARCHITECTURE" >&2
+    exit 2
+  fi
+  if ! docker version >/dev/null; then
+    printf 'error: the Docker Engine does not respond\nhint: start it, or build only the binaries with deploy/build.sh\n' >&2
+    exit 1
+  fi
   built=$("$here/build.sh")
 fi
 
@@ -34,7 +41,7 @@ mkdir "$context/programs"
 for program in isthmus-hub isthmus-agent isthmus-gateway isthmus-sidecar isthmus-dns isthmus-cni isthmus-playground; do
   if [ ! -x "$built/$program" ]; then
     echo "error: $built has no $program" >&2
-    echo "hint: cargo build --release --package isthmus --features binaries, or pass the directory of another build" >&2
+    echo "hint: omit the directory to build the binaries, or pass the directory of another build" >&2
     exit 1
   fi
   "$strip" -o "$context/programs/$program" "$built/$program"

@@ -83,6 +83,12 @@ path_pattern='[a-z0-9]+(([._/]|__|-+)[a-z0-9]+)*'
 if [ -e "$output" ] && ! [[ -d $output && -z $(ls -A "$output") ]]; then
   fail "$output already exists and will not be overwritten" "remove it, or choose another directory with --output"
 fi
+if [ -z "$built" ]; then
+  # shellcheck source=deploy/profile/common.sh
+  . deploy/profile/common.sh
+  state=$(profile_state)
+  [ "$state" = current ] || fail "$(explain_profile "$state")" "run deploy/profile/record.sh, and commit its files"
+fi
 docker info >/dev/null 2>&1 || fail "the Docker Engine does not respond" "start it; run \`docker info\` for details"
 if [ -z "${SOURCE_DATE_EPOCH:-}" ]; then
   SOURCE_DATE_EPOCH=$(git log -1 --format=%ct 2>/dev/null) || fail "$root has no commit" "release from a clone, or set SOURCE_DATE_EPOCH"
@@ -154,7 +160,7 @@ done
 
 if [ -z "$built" ]; then
   step "building the programs"
-  "${builder[@]}" deploy/build.sh "${packages[@]/#/--package=}"
+  "${builder[@]}" deploy/build.sh
   built=$(<"$work/inventory/target-directory")/published
 fi
 

@@ -28,7 +28,7 @@ declare -A groups=(
   [portable]="aarch64-apple-darwin wine x86_64-pc-windows-gnu x86_64-w64-mingw32-gcc"
   [arm64]="aarch64-linux-gnu-gcc aarch64-unknown-linux-gnu dpkg-shlibdeps helm kind qemu-aarch64"
   [training]="curl h2load ip nft nginx openssl wrk"
-  [builder]="training aarch64-linux-gnu-gcc cc python3"
+  [builder]="aarch64-linux-gnu-gcc cc python3"
   [benchmarks]="training dig dnsperf etcd ethtool go haproxy iperf3 kube-apiserver perf postgresql python-packages redis-server setpriv sysctl tcpdump unbound valgrind"
 )
 

@@ -47,7 +47,6 @@ jobs:
           sudo apt-get update
           sudo apt-get install -y crossbuild-essential-arm64 qemu-user-static
           rustup toolchain install
-          rustup component add llvm-tools
           rustup target add aarch64-unknown-linux-gnu
       # The binaries need the builder's glibc or newer. Image names must be lower-case.
       - run: deploy/release.sh --builder debian:12 --repository "ghcr.io/${GITHUB_REPOSITORY,,}"

@@ -8,8 +8,7 @@ rust=$(rustc --print sysroot)
 target=$(cargo metadata --no-deps --format-version 1 | python3 -c 'import json, sys; print(json.load(sys.stdin)["target_directory"])')
 mkdir -p "$target"
 
-# The training creates network namespaces, which needs the privileges.
-docker run --rm --interactive --init --privileged --network host --workdir "$PWD" \
+docker run --rm --interactive --init --network host --workdir "$PWD" \
   --volume "$PWD:$PWD:ro" --volume "$target:$target" --volume "$rust:/opt/rust:ro" \
   --env "CARGO_TARGET_DIR=$target" --env "OWNER=$(id -u):$(id -g)" --env ISTHMUS_DEFAULT_IMAGE --env SOURCE_DATE_EPOCH \
   "$image" bash -euo pipefail -s -- "${@:2}" <<'END'

@@ -191,7 +191,7 @@ impl Arguments {
         self.only.is_empty() || self.only.iter().any(|text| case.contains(text))
     }
 
-    /// The training of a release runs as root before the build that gets signed, so it must not start Envoy's wheel.
+    /// The training for the stored profile runs as root on a machine that makes releases, so it must not start Envoy's wheel.
     pub(crate) fn needs_peers(&self) -> bool {
         let is_trained = |part: &Part| matches!(part, Part::Pair | Part::Fast | Part::Ingress | Part::Unmeshed);
         self.only != ["Isthmus"] || !self.parts.iter().all(is_trained)

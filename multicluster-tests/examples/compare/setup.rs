@@ -276,7 +276,7 @@ impl<'a> EnvoySetup<'a> {
             }
         }
 
-        // Only for the Envoys: a release's builder may have neither `sysctl` nor a kernel that allows BBR in a namespace.
+        // Only for the Envoys: the machine that records the profile may have neither `sysctl` nor a kernel that allows BBR in a namespace.
         for pod in [ENVOY_CLIENT, "west/egateway"].into_iter().filter(|_| arguments.needs_peers()) {
             scenario.ok(&["fleet", "exec", pod, "--", "sysctl", "-qw", "net.ipv4.tcp_congestion_control=bbr"]).await;
         }

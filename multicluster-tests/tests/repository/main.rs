@@ -11,4 +11,5 @@ mod links;
 mod root_namespace;
 mod security_page;
 mod sources;
+mod stored_profile;
 mod unused_dependencies;
