@@ -7,7 +7,7 @@
 # ARCHITECTURE, amd64 or arm64, is that of the binaries if it is not this machine's. Docker then needs QEMU to install
 # packages into the base, unless BASE_IS_COMPLETE says that the base has them.
 set -euo pipefail
-tag=${1:?"usage: deploy/image.sh TAG [DIRECTORY | --optimised]"}
+tag=${1:-}
 here=$(cd "$(dirname "$0")" && pwd)
 built=${2:---optimised}
 
@@ -18,8 +18,8 @@ case ${ARCHITECTURE:-} in
   *) printf 'error: unknown ARCHITECTURE %s\nhint: use amd64 or arm64\n' "$ARCHITECTURE" >&2 && exit 1 ;;
 esac
 
-if [[ $# -gt 2 || $tag == -* || ($built == -* && $built != --optimised) ]]; then
-  printf 'error: invalid arguments: %s\nhint: deploy/image.sh TAG [DIRECTORY | --optimised]\n' "$*" >&2
+if [[ -z $tag || $# -gt 2 || $tag == -* || ($built == -* && $built != --optimised) ]]; then
+  printf 'error: invalid arguments: %s\nhint: deploy/image.sh TAG [DIRECTORY]\n' "${*:-none}" >&2
   exit 2
 fi
 if [ "$built" = --optimised ]; then
@@ -33,6 +33,11 @@ if [ "$built" = --optimised ]; then
     exit 1
   fi
   built=$("$here/build.sh")
+fi
+
+if [ ! -d "$built" ]; then
+  printf 'error: the directory %s does not exist\nhint: omit it to build the binaries\n' "$built" >&2
+  exit 1
 fi
 
 context=$(mktemp -d)
