@@ -343,7 +343,7 @@ mod tests {
 
     /// An agent that connects to the hub, and learns its scope, after so many answers.
     async fn connect_after(listener: TcpListener, answers: usize) {
-        for number in 0.. {
+        for number in 0..=usize::MAX {
             let mut stream = BufReader::new(listener.accept().await.unwrap().0);
             let mut head = String::new();
             while !head.ends_with("\r\n\r\n") {
