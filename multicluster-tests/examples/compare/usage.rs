@@ -1,6 +1,7 @@
 //! What proxies use: CPU, context switches, memory; and their profiles.
 
-use std::path::Path;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
@@ -23,25 +24,31 @@ pub(crate) struct Usage {
 
 /// Runs `work`, and returns what each proxy used meanwhile; of memory what it has afterwards.
 pub(crate) async fn during<T>(proxies: &[Proxy], work: impl Future<Output = T>) -> (T, Vec<Usage>) {
-    let before: Vec<Usage> = proxies.iter().map(of).collect();
+    let before = Vec::from_iter(proxies.iter().map(|proxy| (cpu_seconds_of_all_threads(proxy), switches(proxy))));
     let result = work.await;
-    let since = |(before, now): (Usage, Usage)| Usage {
-        cpu_seconds: now.cpu_seconds - before.cpu_seconds,
-        switches: now.switches - before.switches,
-        ..now
+
+    let since = |(proxy, (cpu_seconds, earlier)): (&Proxy, (f64, BTreeMap<PathBuf, f64>))| {
+        let now = of(proxy);
+        // For each thread, because one that has ended would take its earlier switches off the sum.
+        let added = switches(proxy).into_iter().map(|(thread, count)| count - earlier.get(&thread).unwrap_or(&0.0));
+        Usage { cpu_seconds: now.cpu_seconds - cpu_seconds, switches: added.sum(), ..now }
     };
-    (result, before.into_iter().zip(proxies.iter().map(of)).map(since).collect())
+    (result, proxies.iter().zip(before).map(since).collect())
+}
+
+/// The voluntary context switches of each thread that runs.
+fn switches((name, pid): &Proxy) -> BTreeMap<PathBuf, f64> {
+    let threads = std::fs::read_dir(format!("/proc/{pid}/task")).unwrap_or_else(|error| panic!("{name}: {error}"));
+    let count = |thread: PathBuf| number(&thread.join("status"), "voluntary_ctxt_switches:").map(|it| (thread, it));
+    threads.flatten().filter_map(|thread| count(thread.path())).collect()
 }
 
 /// Since its start.
-pub(crate) fn of(proxy @ (name, pid): &Proxy) -> Usage {
+pub(crate) fn of(proxy @ (_, pid): &Proxy) -> Usage {
     let process = Path::new("/proc").join(pid.to_string());
-    let threads = std::fs::read_dir(process.join("task")).unwrap_or_else(|error| panic!("{name}: {error}"));
-    let threads: Vec<_> = threads.flatten().map(|thread| thread.path()).collect();
-    let sum = |file: &str, key: &str| threads.iter().filter_map(|thread| number(&thread.join(file), key)).sum::<f64>();
     Usage {
         cpu_seconds: cpu_seconds_of_all_threads(proxy),
-        switches: sum("status", "voluntary_ctxt_switches:"),
+        switches: switches(proxy).values().sum(),
         resident_mib: number(&process.join("status"), "VmRSS:").unwrap_or_default() / 1024.0,
         anonymous_mib: number(&process.join("status"), "RssAnon:").unwrap_or_default() / 1024.0,
     }
