@@ -100,6 +100,8 @@ impl Cluster {
         let (shutdown, running) = self.running.take().expect("it runs");
         shutdown.drain();
         within(running).await.expect("no panic").unwrap_or_else(|error| panic!("{error}"));
+        // The binary exits after the same wait.
+        assert!(shutdown.wait_idle(TEST_TIMEOUT).await);
     }
 
     /// Replaces a manifest as editors should: by a rename.
@@ -331,4 +333,34 @@ async fn the_discovery_port_serves_only_its_own_trust_domain() {
     for (what, credentials) in refused {
         assert!(!cluster.is_served(&credentials).await, "{what} was served");
     }
+}
+
+/// After a downgrade, 0.6.0 reads only the main file.
+#[tokio::test]
+async fn a_stopped_agent_has_left_its_latest_export_in_the_main_file() {
+    let export = |name: &str| {
+        format!(
+            "{{apiVersion: v1, kind: Service, metadata: {{name: {name}}}, spec: {{ports: [{{port: 80}}]}}}}\n---\n\
+             {{apiVersion: multicluster.x-k8s.io/v1alpha1, kind: ServiceExport, metadata: {{name: {name}}}}}\n---\n"
+        )
+    };
+    let mut cluster = Cluster::start().await;
+    let state = cluster.directory.path().join("agent/state");
+    let has = |file: &str, name: &str| contains(&std::fs::read(state.join(file)).unwrap_or_default(), name);
+    let stored = async |file: &str, name: &str| {
+        let mut poll = tokio::time::interval(Duration::from_millis(20));
+        while !has(file, name) {
+            poll.tick().await;
+        }
+    };
+
+    // With so many exports, the main file follows a change after ten seconds.
+    cluster.write("many.yaml", &(0..1000).map(|number| export(&format!("service-{number}"))).collect::<String>());
+    within(stored("exports.json", "default/service-999")).await;
+    cluster.write("latest.yaml", &export("latest"));
+    within(stored("export-updates.json", "default/latest")).await;
+    assert!(!has("exports.json", "default/latest"));
+
+    cluster.stop().await;
+    assert!(has("exports.json", "default/latest"));
 }

@@ -112,7 +112,7 @@ impl Exporter {
                 Ok(_) => backoff.reset(),
                 Err(error) => {
                     tracing::warn!(error = &error as &dyn std::error::Error, "the exports are not in sync");
-                    wait_for_retry(&mut backoff).await;
+                    shutdown.run_until_cancelled(wait_for_retry(&mut backoff)).await;
                 }
             }
         }

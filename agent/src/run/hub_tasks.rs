@@ -58,7 +58,8 @@ pub(super) fn start(
         metrics: metrics.clone(),
         leadership: leadership.clone(),
     };
-    telemetry::spawn(exporter.run(stop.clone()));
+    // The exit waits for its last write too.
+    shutdown.spawn(exporter.run(stop.clone()));
 
     let signed_exports = receivers.signed_exports.clone();
     let facts = receivers.facts.clone();
