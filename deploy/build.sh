@@ -21,7 +21,7 @@ if [[ $state = current || $state = older ]]; then
   ISTHMUS_OPTIMISED_BUILD=1 build_proxies "-Cprofile-use=$unpacked"
 else
   printf 'warning: %s, so they will need more CPU\nhint: %s\n' "$(explain_profile "$state")" \
-    "build a release with its own toolchain, or record a profile with deploy/profile/record.sh" >&2
+    "record a new profile with deploy/profile/record.sh, or build a release with the Rust version of its rust-toolchain.toml" >&2
   build_proxies
 fi
 

@@ -11,7 +11,7 @@ profile=deploy/profile/$host.profdata.gz
 # The digests of the code from which the profile was recorded.
 recorded_from=deploy/profile/$host.digests
 
-# build_proxies [FLAG]: compiles the proxies with link-time optimisation, and copies nothing.
+# build_proxies [FLAG]: compiles the proxies with link-time optimisation.
 build_proxies() {
   # This variable overrides all other flags. With --target, it does not apply to build scripts and macros.
   CARGO_ENCODED_RUSTFLAGS=${1:-} cargo build --locked --profile lto --target "$host" "${proxies[@]/#/--package=}" "${proxies[@]/#/--bin=}"

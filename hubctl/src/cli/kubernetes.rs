@@ -157,7 +157,7 @@ pub(crate) struct GatewayOptions {
     #[arg(long = "gateway-idle-timeout-seconds", value_name = "SECONDS")]
     #[arg(value_parser = clap::value_parser!(u8).range(5..=120))]
     pub(crate) idle_timeout_seconds: Option<u8>,
-    /// Cluster with which busy flows may move to lanes between the gateways, or `*` for all near ones; it must allow that too
+    /// Cluster with which busy flows may move to lanes between the gateways, or `*` for all near clusters. Both clusters must allow it
     #[arg(long = "gateway-splice-with", value_name = "CLUSTER", value_delimiter = ',')]
     #[arg(value_parser = |entry: &str| settings::gateway::SplicedClusters::parse(&[entry]).map(|_| entry.to_owned()))]
     pub(crate) splice_with: Vec<String>,

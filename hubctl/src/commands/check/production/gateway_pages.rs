@@ -68,7 +68,7 @@ impl GatewayPages {
     pub(super) fn build(&self) -> Result<Judged> {
         let plain = self.count(|page| Ok(page.value("isthmus_gateway_optimised_build")? == 0))?;
 
-        let hint = "the optimised build needs far less CPU; build it with `deploy/image.sh TAG`, and follow its hint if it warns";
+        let hint = "the optimised build needs far less CPU; build it with `deploy/image.sh TAG`";
         Ok(match plain {
             0 => (Verdict::Ok, "optimised".to_owned()),
             _ => (Verdict::Warn, format!("{plain} of {} gateways have the plain build; hint: {hint}", self.0.len())),
